@@ -71,8 +71,8 @@ public final class RecordReader implements Closeable {
    * A reader.
    *
    * @param depth how much of each record is wanted
-   * @param maxRecordBytes the largest record, expanded, that {@link Depth#WHOLE} will hold in
-   *     memory
+   * @param maxRecordBytes the largest record of a compressed body, expanded, that {@link
+   *     Depth#WHOLE} will hold in memory; those of a plain one are there already
    */
   public RecordReader(Depth depth, int maxRecordBytes) {
     this.depth = depth;
@@ -153,7 +153,7 @@ public final class RecordReader implements Closeable {
       throw invalid("record length: " + length + " (expected: <= " + maxExpandedBytes + ")");
     }
     if (depth == Depth.WHOLE) {
-      if (length > maxRecordBytes) {
+      if (in != null && length > maxRecordBytes) {
         throw invalid("record length: " + length + " (expected: <= " + maxRecordBytes + ")");
       }
       if (!ensure(length)) {

@@ -65,6 +65,10 @@ final class SnappyCodec {
     if (claimed > (long) length * MAX_EXPANSION) {
       throw new IOException("snappy block of " + length + " bytes claims to expand to: " + claimed);
     }
+    if (claimed > Expansion.MAX_BYTES) {
+      throw new IOException(
+          "snappy block expands to: " + claimed + " (expected: <= " + Expansion.MAX_BYTES + ")");
+    }
     byte[] expanded = new byte[(int) claimed];
     int written = Snappy.uncompress(block, 0, length, expanded, 0);
     if (written != expanded.length) {

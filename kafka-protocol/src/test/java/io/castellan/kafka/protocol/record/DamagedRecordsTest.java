@@ -162,6 +162,21 @@ class DamagedRecordsTest {
   }
 
   @Test
+  void snappyBlocksMayNotFillTheHeap() {
+    int claimed = (int) (Runtime.getRuntime().maxMemory() / 7);
+    ByteBuf body = Unpooled.buffer();
+    for (int rest = claimed; rest > 0; rest >>= 7) {
+      body.writeByte(rest > 0x7f ? rest | 0x80 : rest);
+    }
+    body.writeZero(claimed / 20); // enough to make it possible
+    IOException refused =
+        assertThrows(
+            IOException.class,
+            () -> Compression.SNAPPY.newInputStream(body, 0, body.readableBytes()));
+    assertTrue(refused.toString().contains("expands to: " + claimed), refused::toString);
+  }
+
+  @Test
   void readsABareSnappyBlock() throws IOException {
     byte[] text = "a bare block, as librdkafka sends it, it, it, it".getBytes(UTF_8);
     ByteBuf body = Unpooled.wrappedBuffer(org.xerial.snappy.Snappy.compress(text));

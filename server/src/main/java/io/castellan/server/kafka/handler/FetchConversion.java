@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.server.kafka.fetch.ConvertedSlice;
 import io.castellan.server.kafka.log.Isolation;
 import io.castellan.server.kafka.log.LogRead;
@@ -17,12 +18,6 @@ import org.slf4j.LoggerFactory;
  */
 final class FetchConversion {
   private static final Logger log = LoggerFactory.getLogger(FetchConversion.class);
-
-  /** How many times the largest batch one record may be, expanded: it has to be held in memory. */
-  private static final long MAX_EXPANSION = 64;
-
-  /** Into how many such records the heap is divided: all readers may hold one, and copies. */
-  private static final long HEAP_SHARES = 32;
 
   private final int version;
   private final Isolation isolation;
@@ -77,13 +72,6 @@ final class FetchConversion {
         reading.target().wanted().fetchOffset(),
         reading.maxBytes(),
         version < 3,
-        maxRecordBytes(sliceBytes, Runtime.getRuntime().maxMemory()));
-  }
-
-  /** The largest record that is converted; one that is not compressed always is. */
-  static int maxRecordBytes(int sliceBytes, long heapBytes) {
-    long expanded =
-        Math.min(Math.max(sliceBytes, 1 << 20) * MAX_EXPANSION, heapBytes / HEAP_SHARES);
-    return (int) Math.min(Integer.MAX_VALUE, Math.max(sliceBytes, expanded));
+        Expansion.maxForRequest(sliceBytes));
   }
 }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
@@ -13,17 +14,12 @@ import io.netty.buffer.ByteBuf;
  * without gaps, or from an older format.
  */
 final class BatchRewriter {
-  /** How many times the largest batch one record may be, expanded: it has to be held in memory. */
-  private static final int MAX_EXPANSION = 64;
-
   private BatchRewriter() {}
 
   /** The largest record, expanded, that is held in memory to be written anew. */
-  static int maxRecordBytes(LogConfig config) {
-    return (int)
-        Math.min(
-            config.conversion().maxDecompressedBytes(),
-            (long) config.maxMessageBytes() * MAX_EXPANSION);
+  static int maxRecordBytes(int storedBytes, LogConfig config) {
+    return Math.min(
+        config.conversion().maxDecompressedBytes(), Expansion.maxForRequest(storedBytes));
   }
 
   /**
@@ -37,7 +33,7 @@ final class BatchRewriter {
         new RecordBatchBuilder(to).compression(codec, config.levelOf(codec));
     boolean finished = false;
     Records entries = new Records().wrap(from);
-    try (EntryReader reader = new EntryReader(maxRecordBytes(config))) {
+    try (EntryReader reader = new EntryReader(maxRecordBytes(from.readableBytes(), config))) {
       while (entries.next()) {
         keepProducer(entries, builder);
         reader.open(entries);

@@ -75,7 +75,8 @@ final class BatchValidator {
         }
         if (records.magic() != RecordBatch.MAGIC) {
           if (origin == AppendOrigin.CLIENT) {
-            return LegacyValidator.judge(records.wrap(buf), config, nowMs);
+            int maxRecordBytes = BatchRewriter.maxRecordBytes(buf.readableBytes(), config);
+            return LegacyValidator.judge(records.wrap(buf), maxRecordBytes, config, nowMs);
           }
           return Verdict.refuse(
               ErrorCode.INVALID_RECORD, "magic: " + records.magic() + " (expected: 2)");

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
@@ -23,9 +24,6 @@ import java.util.Map;
  * only if the sources are still there: retention and truncation need not wait for a compaction.
  */
 public final class Compaction implements AutoCloseable {
-  /** The largest record, expanded, that is held in memory: more makes a log uncleanable. */
-  private static final int MAX_RECORD_BYTES = 256 << 20;
-
   /**
    * A group of segments, and what takes their place.
    *
@@ -146,7 +144,7 @@ public final class Compaction implements AutoCloseable {
   private boolean learnKeys(
       Segment segment, long from, long nextBase, CleanedTransactions reading) {
     OffsetMap map = bench.map();
-    KeyReader keys = new KeyReader(MAX_RECORD_BYTES);
+    KeyReader keys = new KeyReader(Expansion.MAX_BYTES);
     SegmentScan scan = bench.scan();
     hold(segment);
     try {
@@ -213,7 +211,7 @@ public final class Compaction implements AutoCloseable {
               producers,
               nowMs,
               config.deleteRetentionMs(),
-              MAX_RECORD_BYTES);
+              Expansion.MAX_BYTES);
       for (Segment source : sources) {
         transactions.expect(
             view.abortedTxns(
@@ -244,7 +242,7 @@ public final class Compaction implements AutoCloseable {
     ByteBuf out = bench.out();
     MessageCleaner messages =
         new MessageCleaner(
-            bench.map(), source.lastModifiedMs() > legacyHorizonMs, MAX_RECORD_BYTES);
+            bench.map(), source.lastModifiedMs() > legacyHorizonMs, Expansion.MAX_BYTES);
     hold(source);
     try {
       scan.over(source, 0);

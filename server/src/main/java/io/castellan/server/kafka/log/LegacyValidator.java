@@ -24,16 +24,18 @@ final class LegacyValidator {
   /**
    * Judges all entries of an iteration that stands before its first one.
    *
+   * @param maxRecordBytes the largest message inside a wrapper, expanded
    * @throws InvalidRecordException at bytes that are no entry
    */
-  static BatchValidator.Verdict judge(Records entries, LogConfig config, long nowMs)
+  static BatchValidator.Verdict judge(
+      Records entries, int maxRecordBytes, LogConfig config, long nowMs)
       throws InvalidRecordException {
     RecordChecks checks =
         new RecordChecks(config, !config.isLogAppendTime(), config.cleanupCompact(), nowMs);
     Compression sent = Compression.NONE;
     int count = 0;
     int index = 0;
-    try (LegacyReader reader = new LegacyReader(BatchRewriter.maxRecordBytes(config))) {
+    try (LegacyReader reader = new LegacyReader(maxRecordBytes)) {
       while (entries.next()) {
         count++;
         BatchValidator.Verdict refused = judgeEntry(entries, config);

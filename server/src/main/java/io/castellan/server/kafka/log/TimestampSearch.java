@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.LegacyMessages;
 import io.castellan.kafka.protocol.record.LegacyReader;
@@ -64,7 +65,7 @@ final class TimestampSearch {
 
   private static @Nullable FoundOffset findInMessages(
       ByteBuf entry, long timestamp, long fromOffset) throws InvalidRecordException {
-    try (LegacyReader reader = new LegacyReader(Integer.MAX_VALUE)) {
+    try (LegacyReader reader = new LegacyReader(Expansion.maxForRequest(entry.readableBytes()))) {
       reader.open(new LegacyMessages().wrap(entry, 0));
       while (reader.next()) {
         if (reader.record().timestamp() >= timestamp && reader.record().offset() >= fromOffset) {

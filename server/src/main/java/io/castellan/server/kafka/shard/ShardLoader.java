@@ -3,6 +3,7 @@ package io.castellan.server.kafka.shard;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
@@ -17,14 +18,9 @@ import org.jspecify.annotations.Nullable;
  * the end of the log is. Used by one thread.
  */
 final class ShardLoader implements ShardLog.BatchSink {
-  /**
-   * Larger than any record that a coordinator writes: a group's is bounded by max.message.bytes.
-   */
-  private static final int MAX_RECORD_BYTES = 256 * 1024 * 1024;
-
   private final RecordSink sink;
   private final Records records = new Records();
-  private final EntryReader reader = new EntryReader(MAX_RECORD_BYTES);
+  private final EntryReader reader = new EntryReader(Expansion.MAX_BYTES);
   private final OpenTransactions openTransactions = new OpenTransactions();
   private long recordCount;
 

@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
@@ -163,6 +164,22 @@ class CompactionTest {
       assertTrue(test.files().stream().noneMatch(name -> name.contains(SegmentFiles.CLEANED)));
     } finally {
       bench.close();
+    }
+  }
+
+  @Test
+  void givesUpAtARecordThatWouldFillTheHeap() throws Exception {
+    try (TestLog test = create("segment.bytes", "1000000")) {
+      ByteBuf bomb = Unpooled.directBuffer();
+      new RecordBatchBuilder(bomb)
+          .compression(Compression.ZSTD)
+          .append(TestLog.NOW, bytes("a"), new byte[(int) (Runtime.getRuntime().maxMemory() / 7)])
+          .finish();
+      assertEquals(ErrorCode.NONE, test.append(bomb).error());
+      test.log.roll(nowMs);
+      String told = assertThrows(StorageException.class, () -> compact(test)).toString();
+      assertTrue(told.contains("00000000000000000000.log") && told.contains("record length"), told);
+      put(test, "a", "the log is served on");
     }
   }
 

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +60,20 @@ class HostileBatchesTest {
       assertEquals(all, test.readAll());
     } catch (Exception | AssertionError e) {
       throw new AssertionError("seed: " + seed, e);
+    }
+  }
+
+  @Test
+  void noSettingLetsARecordFillTheHeapForAChangeOfCodec() throws Exception {
+    try (TestLog test =
+        TestLog.create(root, "compression.type", "lz4", "max.message.bytes", "2000000000")) {
+      ByteBuf bomb = Unpooled.directBuffer();
+      new RecordBatchBuilder(bomb)
+          .compression(Compression.ZSTD)
+          .append(TestLog.NOW, null, new byte[(int) (Runtime.getRuntime().maxMemory() / 30)])
+          .finish();
+      assertEquals(ErrorCode.INVALID_RECORD, test.append(bomb).error());
+      assertEquals(0, test.appendValues(TestLog.NOW, "the log is served on"));
     }
   }
 
