@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * group wants them. Used once, by a thread that has time.
  */
 final class DeadLetterBatch {
-  /** What is read at a time; a record that does not fit is told of by its headers alone. */
+  /**
+   * What is read at a time, and what it may expand to; a compressed record that is larger is told
+   * of by its headers alone.
+   */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
   /** What a record takes besides key and value. */
@@ -45,6 +48,7 @@ final class DeadLetterBatch {
   private final GivenUp records;
   private final int maxBytes;
   private final Map<Long, Content> contents = new HashMap<>();
+  private long contentBytes;
 
   /**
    * @param from where the records are
@@ -78,23 +82,34 @@ final class DeadLetterBatch {
     long next = first;
     while (next <= records.lastOffset() && batches.next()) {
       if (batches.magic() >= RecordBatch.MAGIC && !batches.batch().isControl()) {
-        read(batches.batch());
+        long unread = read(batches.batch(), first);
+        if (unread >= 0) {
+          return unread;
+        }
       }
       next = Math.max(next, batches.lastOffset() + 1);
     }
     return Math.max(next, first + 1);
   }
 
-  private void read(RecordBatch batch) throws InvalidRecordException {
+  /** Returns the first record that was left for the next time, or -1 if none was. */
+  private long read(RecordBatch batch, long first) throws InvalidRecordException {
     try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, MAX_READ_BYTES)) {
       reader.open(batch);
       while (reader.next()) {
         Record record = reader.record();
-        if (record.offset() >= records.firstOffset() && record.offset() <= records.lastOffset()) {
-          contents.put(record.offset(), new Content(copy(record.key()), copy(record.value())));
+        if (record.offset() < first || record.offset() > records.lastOffset()) {
+          continue;
         }
+        if (contentBytes >= MAX_READ_BYTES) {
+          return record.offset();
+        }
+        Content content = new Content(copy(record.key()), copy(record.value()));
+        contents.put(record.offset(), content);
+        contentBytes += content.sizeInBytes();
       }
     }
+    return -1;
   }
 
   private static byte @Nullable [] copy(@Nullable ByteBuf bytes) {

@@ -91,6 +91,11 @@ public final class LedPartitions implements AutoCloseable {
     RecordBatchBuilder builder = new RecordBatchBuilder(records);
     builder.append(1000, null, new byte[] {1});
     builder.finish();
+    append(partition, records);
+  }
+
+  /** Appends a batch, and releases it. */
+  static void append(PartitionProxy partition, ByteBuf records) throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     partition.append(
         new Append(

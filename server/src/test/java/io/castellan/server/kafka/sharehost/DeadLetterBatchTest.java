@@ -1,0 +1,42 @@
+package io.castellan.server.kafka.sharehost;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.GivenUp;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeadLetterBatchTest {
+  private static final int RECORDS = 20;
+  private static final int VALUE_BYTES = 600_000;
+
+  @Test
+  void aSmallBatchOfLargeRecordsIsCopiedAFewAtATime(@TempDir Path directory) throws Exception {
+    try (LedPartitions partitions = new LedPartitions(directory)) {
+      PartitionProxy partition = partitions.lead(0, 1);
+      ByteBuf bomb = Unpooled.directBuffer();
+      RecordBatchBuilder builder = new RecordBatchBuilder(bomb).compression(Compression.ZSTD);
+      for (int i = 0; i < RECORDS; i++) {
+        builder.append(1000, null, new byte[VALUE_BYTES]);
+      }
+      builder.finish();
+      LedPartitions.append(partition, bomb);
+
+      GivenUp all = new GivenUp(0, RECORDS - 1, (short) 1, true);
+      for (long next = 0; next < RECORDS; next += 2) {
+        DeadLetterBatch batch = new DeadLetterBatch("g", partition.topicPartition(), all, 1 << 30);
+        assertEquals(next + 2, batch.read(partition.view(), next));
+        ByteBuf out = Unpooled.buffer();
+        assertEquals(next + 2, batch.write(out, next, next + 2, 1000));
+        assertTrue(out.readableBytes() > 2 * VALUE_BYTES, "with their values");
+      }
+    }
+  }
+}
