@@ -14,6 +14,7 @@ import io.castellan.server.kafka.interbroker.Reply;
 import io.castellan.server.kafka.partition.FollowerProxy;
 import io.castellan.server.kafka.partition.FollowerTurn;
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -138,9 +139,13 @@ final class LeaderFetcher {
         });
   }
 
-  /** End. From any thread. */
-  void close() {
-    loop.execute(
+  /**
+   * End. From any thread.
+   *
+   * @return done once no partition is handed anything more
+   */
+  Future<?> close() {
+    return loop.submit(
         () -> {
           closed = true;
           partitions.clear();

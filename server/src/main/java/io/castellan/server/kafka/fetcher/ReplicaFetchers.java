@@ -28,6 +28,9 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
 
   private record Key(int leader, int index) {}
 
+  /** An event loop that takes longer hangs, and must not keep the logs from being closed. */
+  private static final int CLOSE_WAIT_MS = 1_000;
+
   private final FetcherSettings settings;
   private final EventLoopGroup loops;
   private final Leaders leaders;
@@ -103,9 +106,14 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
     retired = true;
   }
 
-  /** Stop following. Before the logs are closed. */
+  /**
+   * Stop following, and wait for that: records that were handed to a lane after its end would never
+   * be released. Before the logs are closed, and not on an event loop.
+   */
   @Override
   public void close() {
-    fetchers.values().forEach(LeaderFetcher::close);
+    for (LeaderFetcher fetcher : fetchers.values()) {
+      fetcher.close().awaitUninterruptibly(CLOSE_WAIT_MS);
+    }
   }
 }
