@@ -33,6 +33,9 @@ final class FragileCluster implements AutoCloseable {
           "controller.socket.timeout.ms=3000",
           "min.insync.replicas=2",
           "offsets.topic.replication.factor=3",
+          "transaction.state.log.replication.factor=3",
+          "transaction.state.log.min.isr=2",
+          "transaction.state.log.num.partitions=3",
           "controlled.shutdown.retry.backoff.ms=1000",
           "listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT",
           "inter.broker.listener.name=BROKERS");

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -17,8 +16,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ten minutes in which something always fails, while idempotent producers write with acks=all and a
- * consumer reads what is committed. A build runs {@link FailoverTest} only.
+ * Ten minutes in which something always fails, while idempotent producers write with acks=all,
+ * another one in transactions, and consumers read what is committed. A build runs {@link
+ * FailoverTest} only.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIf("isAsked")
@@ -55,8 +55,13 @@ class ManyFaultsTest {
     try (FragileCluster fragile = new FragileCluster(directory)) {
       MixedCluster cluster = fragile.cluster();
       cluster.createSpread("t", PARTITIONS);
+      cluster.createSpread("tx", PARTITIONS);
       try (NumberedRecords records = new NumberedRecords(cluster.bootstrap(), "t", PARTITIONS);
-          LiveReader reader = new LiveReader(cluster.bootstrap(), "t", PARTITIONS)) {
+          LiveReader reader = new LiveReader(cluster.bootstrap(), "t", PARTITIONS);
+          NumberedTransactions transactions =
+              new NumberedTransactions(cluster.bootstrap(), "tx", PARTITIONS);
+          LiveReader readerOfCommitted = new LiveReader(cluster.bootstrap(), "tx", PARTITIONS)) {
+        transactions.awaitCommit(); // the coordinator's topic is made while all are there
         long end = System.nanoTime() + TIME.toNanos();
         while (System.nanoTime() < end) {
           Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
@@ -65,18 +70,25 @@ class ManyFaultsTest {
           history.add(records.count() + ": " + fault + " " + broker + " " + lastingMs + " ms");
           inflict(fragile, fault, broker, lastingMs);
           records.awaitMore(1 + random.nextInt(500));
+          transactions.awaitCommit();
         }
-        List<Map<Long, Long>> held = records.endAndCheck();
-        reader.endAndCheck(held);
+        reader.endAndCheck(records.endAndCheck());
+        readerOfCommitted.endAndCheck(transactions.endAndCheck());
       }
-      cluster.awaitInSync("t", FragileCluster.BROKERS, PARTITIONS);
+      awaitInSync(cluster);
       fragile.stopAll();
-      ReplicaFiles.assertAlike(
-          IntStream.range(0, FragileCluster.BROKERS).mapToObj(cluster::directory).toList(),
-          "t",
-          PARTITIONS);
+      List<Path> brokers =
+          IntStream.range(0, FragileCluster.BROKERS).mapToObj(cluster::directory).toList();
+      ReplicaFiles.assertAlike(brokers, "t", PARTITIONS);
+      ReplicaFiles.assertAlike(brokers, "tx", PARTITIONS);
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError("seed " + seed + "\n" + String.join("\n", history), e);
+    }
+  }
+
+  private static void awaitInSync(MixedCluster cluster) {
+    for (String topic : List.of("t", "tx", "__transaction_state")) {
+      cluster.awaitInSync(topic, FragileCluster.BROKERS, PARTITIONS);
     }
   }
 
@@ -97,7 +109,7 @@ class ManyFaultsTest {
         }
       }
       case NEW_DISK -> { // all go, and whoever has lost everything is back first
-        cluster.cluster().awaitInSync("t", FragileCluster.BROKERS, PARTITIONS);
+        awaitInSync(cluster.cluster());
         for (int id = 0; id < FragileCluster.BROKERS; id++) {
           cluster.kill(id);
         }

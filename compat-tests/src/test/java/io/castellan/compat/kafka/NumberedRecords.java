@@ -6,10 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.Waiting;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,13 +64,14 @@ final class NumberedRecords implements AutoCloseable {
   private void write(int partition, Map<Long, Long> offsets) {
     Map<String, Object> settings =
         Map.of(
+            "bootstrap.servers", bootstrap,
             "acks", "all",
             "linger.ms", "2",
             "batch.size", "1000",
             "request.timeout.ms", "5000",
             "delivery.timeout.ms", Long.toString(Waiting.patience(120).toMillis()));
     try (KafkaProducer<Long, Long> producer =
-        new KafkaProducer<>(properties(settings), new LongSerializer(), new LongSerializer())) {
+        new KafkaProducer<>(settings, new LongSerializer(), new LongSerializer())) {
       for (long number = 0; !ending.get(); number++) {
         long sent = number;
         producer.send(
@@ -91,13 +90,6 @@ final class NumberedRecords implements AutoCloseable {
     } catch (RuntimeException e) {
       failure.compareAndSet(null, e);
     }
-  }
-
-  private Properties properties(Map<String, Object> settings) {
-    Properties properties = new Properties();
-    properties.put("bootstrap.servers", bootstrap);
-    properties.putAll(settings);
-    return properties;
   }
 
   /** How many were acknowledged so far. */
@@ -134,7 +126,7 @@ final class NumberedRecords implements AutoCloseable {
     if (keys > 0) {
       promised.keySet().removeIf(number -> promised.containsKey(number + keys));
     }
-    Map<Long, Long> found = read(partition);
+    Map<Long, Long> found = read(bootstrap, topic, partition);
     long last = -1;
     for (long number : found.values()) {
       long before = last;
@@ -148,13 +140,13 @@ final class NumberedRecords implements AutoCloseable {
     return found;
   }
 
-  /** The numbers of a partition by their offsets, in the order of these. */
-  private Map<Long, Long> read(int partition) {
+  /** The committed numbers of a partition by their offsets, in the order of these. */
+  static Map<Long, Long> read(String bootstrap, String topic, int partition) {
     TopicPartition assigned = new TopicPartition(topic, partition);
     Map<Long, Long> found = new TreeMap<>();
     try (KafkaConsumer<Long, Long> consumer =
         new KafkaConsumer<>(
-            properties(new HashMap<>(Map.of("isolation.level", "read_committed"))),
+            Map.of("bootstrap.servers", bootstrap, "isolation.level", "read_committed"),
             new LongDeserializer(),
             new LongDeserializer())) {
       consumer.assign(List.of(assigned));
