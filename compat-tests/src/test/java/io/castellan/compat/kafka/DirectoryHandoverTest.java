@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.FillTopics;
 import io.castellan.compat.client.ListRecords;
+import io.castellan.compat.client.WriteRecords;
 import io.castellan.compat.harness.CastellanProcess;
 import io.castellan.compat.harness.LeakCheck;
 import io.castellan.compat.harness.Matrix;
@@ -20,10 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -34,6 +37,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DirectoryHandoverTest {
   private static final List<String> TOPICS =
       List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");
+
+  /** Each is also the name of a topic. */
+  private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
+
   private static final int RECORDS = 1_500;
 
   /** Several segments a partition; a broker that was killed is soon forgotten. */
@@ -91,6 +98,40 @@ class DirectoryHandoverTest {
     }
   }
 
+  /** Only a broker before 3.0 still writes them; ours adds batches of today's format behind. */
+  @ParameterizedTest
+  @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
+  void opensOldFormatsInEveryCodecAndHandsThemBack(
+      String format, boolean killed, @TempDir Path directory) {
+    Assumptions.assumeTrue(Matrix.isFull());
+    List<String> old = new ArrayList<>(BROKER);
+    old.add("log.message.format.version=" + format);
+    BiFunction<Path, List<String>, Pair> stock =
+        (path, lines) -> Pair.stock(StockRelease.KAFKA_2_7_2, path, old);
+    String written = writeOldCodecs(stock, directory, killed);
+    assertEquals(written, list(Pair::castellan, directory, OLD_CODECS));
+    String more = writeOldCodecs(Pair::castellan, directory, killed);
+    assertEquals(more, list(stock, directory, OLD_CODECS));
+    assertTrue(more.contains("lz4-0 end " + 2 * RECORDS), more::toString);
+  }
+
+  private static String writeOldCodecs(
+      BiFunction<Path, List<String>, Pair> start, Path directory, boolean killed) {
+    try (Pair servers = start.apply(directory, BROKER);
+        ToolRunner old = ToolRunner.withOwnClients(StockRelease.KAFKA_0_10_2_2)) {
+      List<String> words = new ArrayList<>(List.of(servers.bootstrap(), "old"));
+      words.addAll(List.of(Integer.toString(RECORDS), Long.toString(System.currentTimeMillis())));
+      OLD_CODECS.forEach(codec -> words.add(codec + "=" + codec));
+      ToolRun run = old.run(WriteRecords.class.getName(), words, List.of(), false);
+      assertEquals(0, run.exitCode(), run::err);
+      String listed = run(ListRecords.class, servers, OLD_CODECS);
+      if (killed) {
+        kill(servers, directory);
+      }
+      return listed;
+    }
+  }
+
   /** As they stand where an upgrade from 0.10 was not finished. */
   @Test
   void knowsOffsetsFromBeforeThereWereBatches(@TempDir Path directory) {
@@ -137,15 +178,15 @@ class DirectoryHandoverTest {
     try (Pair servers = start.apply(directory, BROKER)) {
       run(FillTopics.class, servers, Integer.toString(RECORDS));
       String listed = run(ListRecords.class, servers);
-      servers.kafka().kill();
-      servers.zooKeeper().kill();
-      awaitForgotten(directory);
+      kill(servers, directory);
       return listed;
     }
   }
 
   /** A broker that was killed has its id until its session ends, and no other one starts. */
-  private static void awaitForgotten(Path directory) {
+  private static void kill(Pair servers, Path directory) {
+    servers.kafka().kill();
+    servers.zooKeeper().kill();
     int port = Ports.free();
     try (ServerProcess alone =
         CastellanProcess.zooKeeper(
@@ -156,15 +197,25 @@ class DirectoryHandoverTest {
   }
 
   private static String list(BiFunction<Path, List<String>, Pair> start, Path directory) {
+    return list(start, directory, TOPICS);
+  }
+
+  private static String list(
+      BiFunction<Path, List<String>, Pair> start, Path directory, List<String> topics) {
     try (Pair servers = start.apply(directory, BROKER)) {
-      return run(ListRecords.class, servers);
+      return run(ListRecords.class, servers, topics);
     }
   }
 
   private static String run(Class<?> client, Pair servers, String... arguments) {
+    return run(client, servers, TOPICS, arguments);
+  }
+
+  private static String run(
+      Class<?> client, Pair servers, List<String> topics, String... arguments) {
     List<String> all = new ArrayList<>(List.of(servers.bootstrap()));
     all.addAll(List.of(arguments));
-    all.addAll(TOPICS);
+    all.addAll(topics);
     ToolRun run = CLIENT.run(client.getName(), all, List.of(), false);
     assertEquals(0, run.exitCode(), run::err);
     return run.out();
