@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.ReadRecords;
 import io.castellan.compat.client.WriteRecords;
 import io.castellan.compat.harness.LeakCheck;
+import io.castellan.compat.harness.Matrix;
 import io.castellan.compat.harness.Pair;
 import io.castellan.compat.harness.StockRelease;
 import io.castellan.compat.harness.ToolRun;
@@ -67,7 +68,12 @@ class ClientMatrixTest {
     assertEquals(0, run.exitCode(), run::err);
     List<String> typed =
         IntStream.range(0, COUNT).mapToObj(i -> consoleLine(tools.release(), i, ":")).toList();
-    new MatrixTools(tools, servers).produce(CONSOLE, typed);
+    // All consumers read this topic, so zstd is left to the others.
+    List<String> codecs = Matrix.isFull() ? OLD_CODECS : List.of("gzip");
+    for (int i = 0; i < codecs.size(); i++) {
+      List<String> part = typed.subList(i * COUNT / codecs.size(), (i + 1) * COUNT / codecs.size());
+      new MatrixTools(tools, servers).produce(CONSOLE, codecs.get(i), part);
+    }
   }
 
   private static String consoleLine(StockRelease release, int i, String between) {
@@ -164,6 +170,10 @@ class ClientMatrixTest {
       assertEquals(CONSOLE + ":0:" + typed.size(), tools.endOffset(CONSOLE));
       String listed = tools.groups(group, CONSOLE);
       assertTrue(listed.contains(group), listed);
+      if (release.isAtLeast(0, 10) && release != StockRelease.KAFKA_0_10_0_1) {
+        String offsets = tools.offsets(group).replaceAll(" +", " ");
+        assertTrue(offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, typed.size())), offsets);
+      }
       tools.measure("measured", 500);
     }
   }

@@ -60,6 +60,7 @@ class ClusterOnEnsembleTest {
         cluster.runOnZooKeeper(
             StockTool.TOPICS, "--create --topic t --partitions 3 --replication-factor 3");
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
+        assertDescribedAlike(cluster, 0);
         try (NumberedRecords records = new NumberedRecords(cluster.bootstrap(), "t", PARTITIONS)) {
           for (boolean killed : new boolean[] {true, false}) {
             records.awaitMore(PROGRESS);

@@ -40,14 +40,14 @@ final class MatrixTools {
   }
 
   /** Types lines of {@code key:value} into the console producer. */
-  void produce(String topic, List<String> lines) {
+  void produce(String topic, String codec, List<String> lines) {
     ToolRun run =
         tools.runWithInput(
             StockTool.CONSOLE_PRODUCER,
             lines,
             words(release.isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list", bootstrap())
                 .and("--topic", topic)
-                .and("--compression-codec", "gzip")
+                .and("--compression-codec", codec)
                 .and("--property", "parse.key=true", "--property", "key.separator=:")
                 .array());
     assertEquals(0, run.exitCode(), run::err);
@@ -126,6 +126,14 @@ final class MatrixTools {
     return run(
             StockTool.CONSUMER_GROUPS,
             asksForTheNewConsumer() ? words.and("--new-consumer") : words)
+        .out();
+  }
+
+  /** What the tool shows of the offsets of a group without members: nothing before 0.10.2. */
+  String offsets(String group) {
+    return run(
+            StockTool.CONSUMER_GROUPS,
+            words("--bootstrap-server", bootstrap()).and("--describe", "--group", group))
         .out();
   }
 

@@ -37,7 +37,7 @@ final class NewToolsScript {
    */
   static void play(ToolSession session, Path directory) {
     NewToolsScript script = new NewToolsScript(session, directory);
-    script.askForMetrics();
+    askForMetrics(session);
     script.setUpGroups();
     script.share();
     script.count();
@@ -45,7 +45,8 @@ final class NewToolsScript {
     script.raiseFeatures();
   }
 
-  private void askForMetrics() {
+  /** This part the tools know since 3.7, but no broker on ZooKeeper. */
+  static void askForMetrics(ToolSession session) {
     session.run(CLIENT_METRICS, "--list");
     session.run(
         CLIENT_METRICS,

@@ -56,6 +56,11 @@ class NewToolsSideBySideTest {
   }
 
   @Test
+  void metricsOfClientsAreAskedForAlikeByTheToolOf39() {
+    ToolSession.compare(StockRelease.KAFKA_3_9_2, PAIRS, NewToolsScript::askForMetrics);
+  }
+
+  @Test
   void recordsAreDeletedAlike() {
     compare(session -> RecordsScript.play(session, WORKSPACE.directory("files"), BROKER));
   }

@@ -1,6 +1,7 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.LeakCheck;
+import io.castellan.compat.harness.Matrix;
 import io.castellan.compat.harness.Pair;
 import io.castellan.compat.harness.StockRelease;
 import io.castellan.compat.harness.Workspace;
@@ -20,7 +21,9 @@ class ToolsTest {
 
   @BeforeAll
   static void startBoth() {
-    PAIRS.add(Pair.stock(WORKSPACE.directory("stock"), List.of()));
+    // Between them the two kinds of build compare with both.
+    StockRelease stock = Matrix.isFull() ? StockRelease.KAFKA_3_9_2 : StockRelease.KAFKA_3_4_1;
+    PAIRS.add(Pair.stock(stock, WORKSPACE.directory("stock"), List.of()));
     PAIRS.add(Pair.castellan(WORKSPACE.directory("ours"), List.of()));
   }
 
