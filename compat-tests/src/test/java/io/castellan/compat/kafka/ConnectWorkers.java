@@ -43,10 +43,11 @@ final class ConnectWorkers implements AutoCloseable {
           "status.storage.partitions=1",
           // Sources write in transactions, since 3.3.
           "exactly.once.source.support=enabled",
-          // Who is dead is missed soon, and not waited for.
+          // Who is dead is missed soon, and hardly waited for.
           "session.timeout.ms=6000",
           "heartbeat.interval.ms=500",
-          "scheduled.rebalance.max.delay.ms=0");
+          // KAFKA-15693: with 0 a leader before 3.5.2 never gives a dead worker's tasks to others.
+          "scheduled.rebalance.max.delay.ms=3000");
 
   private static final Pattern TASK =
       Pattern.compile("\"tasks\":\\[\\{[^}]*\"worker_id\":\"127\\.0\\.0\\.1:(\\d+)\"");
