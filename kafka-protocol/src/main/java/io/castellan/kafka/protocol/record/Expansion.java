@@ -10,7 +10,8 @@ public final class Expansion {
 
   /**
    * The most for anything, in bytes: for a block of snappy, and for a record that is read to
-   * compact a log or to load a coordinator. A window grows by doubling, which must not overflow.
+   * compact or search a log, or to load a coordinator. A window grows by doubling, which must not
+   * overflow.
    */
   public static final int MAX_BYTES = (int) Math.min(HEAP_BYTES / 8, 1 << 30);
 

@@ -65,7 +65,7 @@ final class TimestampSearch {
 
   private static @Nullable FoundOffset findInMessages(
       ByteBuf entry, long timestamp, long fromOffset) throws InvalidRecordException {
-    try (LegacyReader reader = new LegacyReader(Expansion.maxForRequest(entry.readableBytes()))) {
+    try (LegacyReader reader = new LegacyReader(Expansion.MAX_BYTES)) {
       reader.open(new LegacyMessages().wrap(entry, 0));
       while (reader.next()) {
         if (reader.record().timestamp() >= timestamp && reader.record().offset() >= fromOffset) {

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.sharehost;
 
+import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
@@ -28,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  * group wants them. Used once, by a thread that has time.
  */
 final class DeadLetterBatch {
-  /**
-   * What is read at a time, and what it may expand to; a compressed record that is larger is told
-   * of by its headers alone.
-   */
+  /** What is read at a time, and after how much of keys and values the rest is left for later. */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
   /** What a record takes besides key and value. */
@@ -94,7 +92,8 @@ final class DeadLetterBatch {
 
   /** Returns the first record that was left for the next time, or -1 if none was. */
   private long read(RecordBatch batch, long first) throws InvalidRecordException {
-    try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, MAX_READ_BYTES)) {
+    int maxRecordBytes = Expansion.maxForRequest(batch.sizeInBytes());
+    try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes)) {
       reader.open(batch);
       while (reader.next()) {
         Record record = reader.record();
