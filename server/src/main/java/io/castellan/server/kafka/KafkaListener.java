@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.AcceptGate;
+import io.castellan.server.net.Cork;
 import io.castellan.server.net.Listener;
 import io.castellan.server.net.ReplyQueue;
 import io.castellan.server.net.Transport;
@@ -131,6 +132,8 @@ public final class KafkaListener implements AutoCloseable {
     Authentication authentication = new Authentication(identity, guard.sasl(), Clock.SYSTEM);
     if (guard.tls() != null) {
       guard.tls().prepare(channel, guard.handshake(authentication));
+    } else {
+      Cork.fit(channel);
     }
     ReplyQueue replies =
         new ReplyQueue(
