@@ -3,6 +3,10 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.Pair;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.Workspace;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -102,9 +106,15 @@ final class BrokerPhases implements AutoCloseable {
   }
 
   private void produceAcksAll() {
+    Path payload = workspace.directory("payload").resolve("record");
+    try {
+      Files.writeString(payload, "x".repeat(Loads.RECORD_SIZE));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     for (Subject subject : all) {
       Bench.check(loads.createTopic(subject, "acksall"));
-      Bench.check(loads.produce(subject, "acksall", WARM_UP_RECORDS, Loads.RECORD_SIZE, "all"));
+      Bench.check(loads.produceLines(subject, "acksall", WARM_UP_RECORDS, payload));
     }
     row(
         Math::max,
@@ -113,7 +123,7 @@ final class BrokerPhases implements AutoCloseable {
         1.5,
         subject ->
             megabytesPerSecond(
-                Bench.check(loads.produce(subject, "acksall", RECORDS, Loads.RECORD_SIZE, "all"))));
+                Bench.check(loads.produceLines(subject, "acksall", 2 * RECORDS, payload))));
   }
 
   /** The report ends with {@code … records/sec (12.34 MB/sec), …}. */

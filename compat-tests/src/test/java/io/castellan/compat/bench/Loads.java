@@ -10,6 +10,7 @@ import io.castellan.compat.harness.StockRelease;
 import io.castellan.compat.harness.StockTool;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -73,14 +74,28 @@ final class Loads implements AutoCloseable {
   }
 
   ToolRun produce(String bootstrap, String topic, int records, int recordSize, String acks) {
+    return produce(bootstrap, topic, records, acks, "--record-size", Integer.toString(recordSize));
+  }
+
+  /**
+   * The same with acks=all and the lines of a file as records. Otherwise the tool draws each byte
+   * by lot, which takes it more time than a single broker needs to store it.
+   */
+  ToolRun produceLines(Subject subject, String topic, int records, Path file) {
+    return produce(
+        subject.servers().bootstrap(), topic, records, "all", "--payload-file", file.toString());
+  }
+
+  private ToolRun produce(
+      String bootstrap, String topic, int records, String acks, String payload, String value) {
     return kafka.run(
         StockTool.PRODUCER_PERF,
         "--topic",
         topic,
         "--num-records",
         Integer.toString(records),
-        "--record-size",
-        Integer.toString(recordSize),
+        payload,
+        value,
         "--throughput",
         "-1",
         "--producer-props",
