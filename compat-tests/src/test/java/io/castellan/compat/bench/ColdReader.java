@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,15 +20,17 @@ import java.util.stream.Stream;
 
 /**
  * Who consumes at a log's end must not notice that another one reads the log from its beginning,
- * which is in no memory any more.
+ * which is in no memory any more. That one's own work is not the server's, and would be done on
+ * another machine: it gets the processors only when nobody else wants them.
  */
 final class ColdReader {
   private static final String TOPIC = "cold";
   private static final int RECORDS = 3 << 20;
   private static final int RATE = 2_000;
-  private static final int WARM_UP_SECONDS = 4;
-  private static final int ALONE_SECONDS = 12;
-  private static final int BESIDE_SECONDS = 8;
+  private static final int MEASURED_SECONDS = 8;
+
+  /** How long before the measurement the reader starts, so that it is under way by then. */
+  private static final int HEAD_START_SECONDS = 3;
 
   private final Loads loads;
 
@@ -35,8 +38,12 @@ final class ColdReader {
     this.loads = loads;
   }
 
-  /** Microseconds from when a record was due until its consumer had it. */
-  private record Delays(double alone, double beside) {
+  /**
+   * Microseconds from when a record was due until its consumer had it.
+   *
+   * @param readMegabytes a second, by the other reader
+   */
+  private record Delays(double alone, double beside, double readMegabytes) {
     double times() {
       return beside / alone;
     }
@@ -47,6 +54,8 @@ final class ColdReader {
     Delays ours = delays("ours", Bench::ours);
     rows.accept(Row.stated("p99 at a log's end, µs", stock.alone, ours.alone));
     rows.accept(Row.stated("  while it is read from the disk", stock.beside, ours.beside));
+    rows.accept(
+        Row.stated("  at MB/s, from first to last", stock.readMegabytes, ours.readMegabytes));
     rows.accept(Row.bounded("  times that of before", stock.times(), ours.times(), 2));
   }
 
@@ -54,27 +63,31 @@ final class ColdReader {
     try (Workspace workspace = new Workspace("bench-cold")) {
       Path directory = workspace.directory(name);
       try (Pair servers = start.apply(directory);
-          ToolRunner reader = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2)) {
+          ToolRunner reader = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2).yielding()) {
         Subject subject = new Subject(name, servers);
         Bench.check(loads.createTopic(subject, TOPIC));
         Bench.check(loads.produce(subject, TOPIC, RECORDS, Loads.RECORD_SIZE, "1"));
-        double alone = p99(subject, ALONE_SECONDS, WARM_UP_SECONDS);
         Bench.check(Loads.consume(reader, subject, TOPIC, RECORDS / 10));
-        forget(directory);
-        CompletableFuture<ToolRun> reading =
-            CompletableFuture.supplyAsync(() -> Loads.consume(reader, subject, TOPIC, RECORDS));
-        double beside = p99(subject, BESIDE_SECONDS, 1);
-        if (reading.isDone()) {
-          System.err.println("the log was read before the measurement ended");
+        forget(directory); // before both: to write it would disturb as much as to read it
+        double alone = p99(subject);
+        CompletableFuture<Double> beside = CompletableFuture.supplyAsync(() -> p99(subject));
+        Bench.rest(Duration.ofSeconds(EndToEnd.WARM_UP_SECONDS - HEAD_START_SECONDS));
+        long begun = System.nanoTime();
+        double bytes = 0;
+        while (!beside.isDone()) {
+          Bench.check(Loads.consume(reader, subject, TOPIC, RECORDS));
+          bytes += (double) RECORDS * Loads.RECORD_SIZE;
+          forget(directory);
         }
-        Bench.check(reading.join());
-        return new Delays(alone, beside);
+        return new Delays(alone, beside.join(), bytes * 1e3 / (double) (System.nanoTime() - begun));
       }
     }
   }
 
-  private double p99(Subject subject, int seconds, int warmUpSeconds) {
-    ToolRun run = Bench.check(loads.latency(subject, TOPIC, RATE, seconds, warmUpSeconds));
+  private double p99(Subject subject) {
+    int warmUp = EndToEnd.WARM_UP_SECONDS;
+    ToolRun run =
+        Bench.check(loads.latency(subject, TOPIC, RATE, warmUp + MEASURED_SECONDS, warmUp));
     return Double.parseDouble(run.out().strip().split(" ", -1)[1]);
   }
 
