@@ -13,12 +13,21 @@ import org.jspecify.annotations.Nullable;
  * waiting for a disk. Any thread.
  *
  * <p>Nothing asks the system for that, but it can be tried: to send a piece to {@code /dev/null}
- * costs next to nothing if the piece is there, and brings it there if not. Where that was quick the
- * next few MiB are believed to be there as well; where it was not, each piece is brought before it
- * is sent. What a few readers far apart have found is kept for each of them; more than those forget
- * each other's findings, which costs them a few more trials.
+ * costs next to nothing if the piece is there, and brings it there if not. Where that was quick,
+ * and a byte some MiB further on too, all between is believed to be there; where it was not, each
+ * piece is brought before it is sent. What a few readers far apart have found is kept for each of
+ * them; more than those forget each other's findings, which costs them a few more trials.
  */
 final class Warmth {
+  /** Brings bytes of the file into memory. */
+  interface Trial {
+    /** Whether they seem to have been there already. */
+    boolean wasThere(long position, int size) throws IOException;
+  }
+
+  /** An event loop reads so much where the last batch begins, to find what is fetched next. */
+  private static final int NEXT_HEADER_BYTES = 4096;
+
   /** How far beyond what was found in memory the rest is believed to be there. */
   private static final int BELIEVED_BYTES = 4 << 20;
 
@@ -27,6 +36,9 @@ final class Warmth {
 
   /** A MiB takes some 20 µs from memory, and at least ten times as long from any disk. */
   private static final long QUICK_NANOS_A_MIB = TimeUnit.MICROSECONDS.toNanos(200);
+
+  /** What is allowed for the call itself: less than a disk takes for a single page. */
+  private static final long QUICK_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
   /** How many readers that are far apart have each a range of their own. */
   private static final int MOST_RANGES = 8;
@@ -41,6 +53,9 @@ final class Warmth {
    * at once, one of them has to try again.
    */
   private volatile long[] believed = NOTHING;
+
+  /** The position that was last tried ahead of a reader, and was not there. */
+  private volatile long lastMissing = -1;
 
   private static @Nullable FileChannel nowhere() {
     try {
@@ -97,22 +112,46 @@ final class Warmth {
     if (nowhere == null) {
       return;
     }
-    long begun = System.nanoTime();
     try {
-      int done = 0;
-      while (done < size) {
-        long step = file.transferTo((long) position + done, size - done, nowhere);
-        if (step <= 0) {
-          break; // cut meanwhile: whoever sends it will see
-        }
-        done += (int) step;
-      }
+      bring(position, size, (from, bytes) -> wasThere(file, from, bytes, nowhere));
     } catch (IOException e) {
       throw StorageException.failed("read at position " + position, path, e);
     }
-    long quickNanos = QUICK_NANOS_A_MIB * (1 + (size >> 20));
-    boolean quick = System.nanoTime() - begun < quickNanos;
-    long until = Math.min((long) position + size + (quick ? BELIEVED_BYTES : 0), Integer.MAX_VALUE);
-    believe(position, (int) until);
+  }
+
+  void bring(int position, int size, Trial trial) throws IOException {
+    long end = (long) position + size;
+    boolean goesOn = trial.wasThere(position, size + NEXT_HEADER_BYTES) && goesOn(end, trial);
+    believe(position, (int) Math.min(end + (goesOn ? BELIEVED_BYTES : 0), Integer.MAX_VALUE));
+  }
+
+  /**
+   * The system reads ahead of whoever goes through a file, so that each piece is there and what
+   * follows is not: only the far end tells. Where that is missing it costs a seek, so once will do.
+   */
+  private boolean goesOn(long end, Trial trial) throws IOException {
+    long far = end + BELIEVED_BYTES - 1;
+    long missing = lastMissing;
+    if (missing >= end && missing <= far) {
+      return false;
+    }
+    if (trial.wasThere(far, 1)) {
+      return true;
+    }
+    lastMissing = far;
+    return false;
+  }
+
+  private static boolean wasThere(FileChannel file, long position, int size, FileChannel nowhere)
+      throws IOException {
+    long begun = System.nanoTime();
+    for (long done = 0; done < size; ) {
+      long step = file.transferTo(position + done, size - done, nowhere);
+      if (step <= 0) {
+        break; // its end, or cut meanwhile: whoever sends it will see
+      }
+      done += step;
+    }
+    return System.nanoTime() - begun < QUICK_NANOS + ((QUICK_NANOS_A_MIB * size) >> 20);
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,6 +8,8 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +39,31 @@ class WarmthTest {
     bring(0);
     assertTrue(warmth.has(0, MIB));
     assertFalse(warmth.has(0, 100 * MIB));
+  }
+
+  @Test
+  void whatLiesBetweenTwoFindingsIsBelievedToBeThere() throws IOException {
+    warmth.bring(0, MIB, (position, size) -> true);
+    assertTrue(warmth.has(4 * MIB, MIB));
+  }
+
+  @Test
+  void whatTheSystemHasReadAheadSaysNothingOfTheRest() throws IOException {
+    List<Long> seeks = new ArrayList<>();
+    for (int at = 0; at < 8 * MIB; at += MIB) {
+      long readAhead = at + 2L * MIB;
+      warmth.bring(
+          at,
+          MIB,
+          (position, size) -> {
+            if (position >= readAhead) {
+              seeks.add(position);
+            }
+            return position < readAhead;
+          });
+      assertFalse(warmth.has(at + MIB, MIB), "after " + at);
+    }
+    assertEquals(List.of(5L * MIB - 1, 9L * MIB - 1), seeks);
   }
 
   @Test
