@@ -9,7 +9,7 @@ say() { printf 'castellan: %s\n' "$*" >&2; }
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
-# Sets JAVA, java_major and java_id (which names the class archive: an archive fits one build of Java only).
+# Sets JAVA, java_major, java_update and java_id (which names the class archive: an archive fits one build of Java only).
 find_java() {
   if [ -n "${JAVA_HOME:-}" ]; then
     JAVA=$JAVA_HOME/bin/java
@@ -36,6 +36,8 @@ find_java() {
   version=${version//\"/}
   runtime=${runtime//\"/}
   java_major=${version%%[!0-9]*}
+  java_update=0
+  [[ ! $version =~ ^[0-9]+\.[0-9]+\.([0-9]+) ]] || java_update=${BASH_REMATCH[1]}
   java_id=${runtime:-$version}
   java_id=${java_id//[!0-9A-Za-z.]/_}
   if [ -z "$java_major" ] || [ "$java_major" -lt 17 ]; then
@@ -219,6 +221,10 @@ server_flags() {
   printf '%s ' -XX:PerfDataSamplingInterval=1000 # what jstat reads; twenty wake-ups a second otherwise, with nothing to do
   printf '%s ' -Xlog:disable # the JVM's own log, which would tell of an archive that does not fit
   printf '%s ' "-Dcastellan.version=$castellan_version" # for the log, for monitors, and for whoever looks at the process table
+  # What the compilers have used goes back to the system, a tenth of a broker at rest; in those releases that know the option.
+  if ((java_major >= 23 || (java_major == 21 && java_update >= 3) || (java_major == 17 && java_update >= 12))); then
+    printf '%s ' -XX:TrimNativeHeapInterval=5000
+  fi
   if [ "$java_major" -ge 24 ]; then # Netty loads its native transport and reaches off-heap memory; newer JVMs warn of both
     printf '%s ' --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   fi
