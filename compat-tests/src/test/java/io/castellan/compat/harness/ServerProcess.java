@@ -216,7 +216,9 @@ public final class ServerProcess implements AutoCloseable {
               .inheritIO()
               .start();
       if (kill.waitFor() != 0) {
-        throw new IllegalStateException(name + " could not be sent SIG" + signal);
+        String state = process.isAlive() ? "it runs" : "exit code " + process.exitValue();
+        throw new IllegalStateException(
+            name + " could not be sent SIG" + signal + ", " + state + "\n" + Tail.of(log, 60));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
