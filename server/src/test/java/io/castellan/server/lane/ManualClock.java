@@ -22,6 +22,11 @@ public final class ManualClock implements Clock {
     nanos += TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
+  /** Let less time pass. */
+  public void advanceNanos(long passed) {
+    nanos += passed;
+  }
+
   /** Set the wall clock forward or back without any time passing. */
   public void jumpWallClockMs(long ms) {
     wallOriginMs += ms;

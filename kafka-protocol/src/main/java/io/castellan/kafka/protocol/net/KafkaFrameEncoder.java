@@ -53,7 +53,7 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
       out.replaceAll(part -> part instanceof Streamable records ? records.stream() : part);
     }
     if (!streams && hasStream(out)) {
-      // Only connections of old consumers and those with TLS ever need it.
+      // Only connections of old consumers, of backfills and with TLS ever need it.
       streams = true;
       ctx.pipeline().addBefore(ctx.name(), null, new RecordsStreamWriter());
     }

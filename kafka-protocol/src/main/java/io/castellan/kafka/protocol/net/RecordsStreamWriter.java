@@ -7,6 +7,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.FileRegion;
 import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import java.util.concurrent.RejectedExecutionException;
@@ -81,20 +82,26 @@ final class RecordsStreamWriter extends ChannelDuplexHandler {
         });
   }
 
-  private void onPart(ChannelHandlerContext ctx, RecordsStream from, @Nullable ByteBuf part) {
+  private void onPart(ChannelHandlerContext ctx, RecordsStream from, @Nullable Object part) {
     awaiting = false;
     if (gone) {
       ReferenceCountUtil.release(part);
       from.release();
       return;
     }
-    if (part == null || part.readableBytes() > left) {
+    if (part == null || sizeOf(part) > left) {
       ReferenceCountUtil.release(part);
       ctx.close();
       return;
     }
-    left -= part.readableBytes();
+    left -= sizeOf(part);
     ctx.writeAndFlush(part).addListener((ChannelFuture sent) -> onSent(ctx, from, sent));
+  }
+
+  private static int sizeOf(Object part) {
+    return part instanceof FileRegion region
+        ? Math.toIntExact(region.count())
+        : ((ByteBuf) part).readableBytes();
   }
 
   private void onSent(ChannelHandlerContext ctx, RecordsStream from, ChannelFuture sent) {

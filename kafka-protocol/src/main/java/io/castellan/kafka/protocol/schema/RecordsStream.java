@@ -1,12 +1,11 @@
 package io.castellan.kafka.protocol.schema;
 
-import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are made while they are sent, part by part, so that no answer is ever in memory as a
- * whole. Whoever sends it asks for the next part when the one before has left.
+ * Records that are sent part by part, so that no answer is ever in memory as a whole, or holds its
+ * event loop for long. Whoever sends it asks for the next part when the one before has left.
  */
 public interface RecordsStream {
 
@@ -16,11 +15,11 @@ public interface RecordsStream {
   /**
    * Asks for the next part. Not to be called again before the last one has come.
    *
-   * @param onPart told, on any thread and once, the next bytes, which are then its own to release;
-   *     or null if they cannot be had, and the stream is broken. Parts come until their sizes sum
-   *     up to {@link #sizeInBytes}
+   * @param onPart told, on any thread and once, the next bytes, in a {@code ByteBuf} or a Netty
+   *     {@code FileRegion}, which is then its own to release; or null if they cannot be had, and
+   *     the stream is broken. Parts come until their sizes sum up to {@link #sizeInBytes}
    */
-  void next(Consumer<@Nullable ByteBuf> onPart);
+  void next(Consumer<@Nullable Object> onPart);
 
   /** Lets go of what the stream holds, sent to the end or not. No part may be awaited any more. */
   void release();

@@ -5,6 +5,6 @@ package io.castellan.kafka.protocol.schema;
  * be encrypted on the way, they are read part by part.
  */
 public interface Streamable {
-  /** The same records as a stream, which takes over what this held. */
+  /** The same records as a stream of buffers, which takes over what this held. */
   RecordsStream stream();
 }

@@ -113,7 +113,7 @@ class RecordsStreamWriterTest {
 
   private static final class ByHand implements RecordsStream {
     private final int size;
-    @Nullable Consumer<@Nullable ByteBuf> awaiting;
+    @Nullable Consumer<@Nullable Object> awaiting;
     boolean released;
 
     ByHand(int size) {
@@ -126,13 +126,13 @@ class RecordsStreamWriterTest {
     }
 
     @Override
-    public void next(Consumer<@Nullable ByteBuf> onPart) {
+    public void next(Consumer<@Nullable Object> onPart) {
       assertNull(awaiting, "one part at a time");
       awaiting = onPart;
     }
 
     void give(@Nullable ByteBuf part) {
-      Consumer<@Nullable ByteBuf> to = awaiting;
+      Consumer<@Nullable Object> to = awaiting;
       awaiting = null;
       if (to == null) {
         throw new AssertionError("nobody waits");

@@ -534,7 +534,7 @@ public final class KafkaBroker implements AutoCloseable {
             new FetchSessions(
                 config.fetch().sessionSlots(), clock, config.replication().lagTimeMs()),
             reads,
-            config.fetch().maxBytes(),
+            config.fetch(),
             traffic,
             replication.throttle("leader")));
     table.serve(new ListOffsetsHandler(partitions.table(), cluster, reads, clock));

@@ -195,7 +195,7 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
   }
 
   @Override
-  public void next(Consumer<@Nullable ByteBuf> onPart) {
+  public void next(Consumer<@Nullable Object> onPart) {
     ByteBuf first = waiting;
     if (first != null) {
       stopWaiting();

@@ -3,15 +3,22 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.config.FetchLimits;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchScope;
 import io.castellan.server.kafka.fetch.FetchSessions;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.lane.Clock;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +54,8 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
   private final PartitionLookup partitions;
   private final FetchSessions sessions;
   private final Executor reads;
-  private final int maxBytes;
+  private final FetchLimits limits;
+  private final Map<EventExecutor, BackfillTurns> turnsByLoop = new ConcurrentHashMap<>();
   private final Traffic traffic;
   private final ReplicationThrottle throttle;
   private volatile boolean toldOfOldFollowers;
@@ -57,7 +65,7 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
    * @param cluster for those that are not
    * @param sessions those of the broker
    * @param reads runs what may wait for disks
-   * @param maxBytes {@code fetch.max.bytes}: the most that one answer holds, beyond its first batch
+   * @param limits of one answer, and of backfills
    * @param traffic counts
    * @param throttle of what is sent to followers
    */
@@ -66,13 +74,13 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
       ClusterLookup cluster,
       FetchSessions sessions,
       Executor reads,
-      int maxBytes,
+      FetchLimits limits,
       Traffic traffic,
       ReplicationThrottle throttle) {
     this.partitions = new PartitionLookup(table, cluster);
     this.sessions = sessions;
     this.reads = reads;
-    this.maxBytes = maxBytes;
+    this.limits = limits;
     this.traffic = traffic;
     this.throttle = throttle;
   }
@@ -108,9 +116,26 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
               + " inter.broker.protocol.version on all brokers that have an older one",
           request.replicaId());
     }
+    BackfillTurns turns = turnsByLoop.computeIfAbsent(context.eventLoop(), this::newTurns);
     new FetchInFlight(
-            partitions, context, request, scope, answer, reads, maxBytes, traffic, throttle)
+            partitions,
+            context,
+            request,
+            scope,
+            answer,
+            reads,
+            turns,
+            limits.maxBytes(),
+            traffic,
+            throttle)
         .start();
+  }
+
+  private BackfillTurns newTurns(EventExecutor loop) {
+    return new BackfillTurns(
+        (delayNanos, turn) -> loop.schedule(turn, delayNanos, TimeUnit.NANOSECONDS),
+        Clock.SYSTEM,
+        limits.backfillPercent());
   }
 
   /** An answer without partitions, that says at most what is wrong with the session. */

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchScope;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.partition.FetchWait;
@@ -18,13 +19,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One Fetch request until it is answered: reads, and if that is too little waits and reads again.
- * Owned by the connection's event loop.
+ * Owned by the connection's event loop, which lends it to a reader's lane for what may wait for a
+ * disk.
  */
 final class FetchInFlight {
   private static final Logger log = LoggerFactory.getLogger(FetchInFlight.class);
-
-  /** The first version whose clients know batches of magic 2. */
-  private static final int FIRST_WITH_BATCHES = 4;
 
   private static final QuotaKey LIMIT = QuotaKey.CONSUMER_BYTE_RATE;
 
@@ -33,6 +32,7 @@ final class FetchInFlight {
   private final FetchScope scope;
   private final Answer<Fetch.Response> answer;
   private final Executor reads;
+  private final BackfillTurns turns;
   private final int maxBytes;
   private final Traffic traffic;
   private final int minBytes;
@@ -49,6 +49,7 @@ final class FetchInFlight {
       FetchScope scope,
       Answer<Fetch.Response> answer,
       Executor reads,
+      BackfillTurns turns,
       int maxBytes,
       Traffic traffic,
       ReplicationThrottle throttle) {
@@ -57,6 +58,7 @@ final class FetchInFlight {
     this.scope = scope;
     this.answer = answer;
     this.reads = reads;
+    this.turns = turns;
     this.traffic = traffic;
     this.reader = FetchReader.of(request, context.version(), throttle);
     this.maxBytes =
@@ -80,26 +82,38 @@ final class FetchInFlight {
     try {
       round.read();
     } catch (RuntimeException bug) {
-      // Thrown here after a wait, it would reach nobody, and the connection hang.
-      log.error("fetch failed request=[{}]", context, bug);
+      fail(round, bug);
+      return;
+    }
+    if (round.isRead() && !isDue(round)) {
       round.discard();
-      answer.close("fetch failed");
+      await(round);
       return;
     }
-    long leftNanos = leftNanos();
-    if (round.mustAnswer() || round.isEnough(minBytes) || leftNanos <= 0) {
-      context.closeHooks().remove(onClosed);
-      if (round.bytes() > 0 && context.version() < FIRST_WITH_BATCHES) {
-        reads.execute(() -> convert(round));
-      } else if (!round.isAtHand()) {
-        reads.execute(() -> bring(round));
-      } else {
-        send(round);
-      }
+    context.closeHooks().remove(onClosed);
+    if (!round.isRead() || !round.isAtHand() || needsConversion(round)) {
+      reads.execute(() -> goOnAside(round));
       return;
     }
+    if (round.keepsUp()) {
+      turns.onKeptUp();
+    }
+    send(round);
+  }
+
+  /** Thrown after a wait or on another thread, it would reach nobody, and the connection hang. */
+  private void fail(FetchRound round, RuntimeException bug) {
+    log.error("fetch failed request=[{}]", context, bug);
     round.discard();
-    await(round, leftNanos);
+    answer.close("fetch failed");
+  }
+
+  private boolean isDue(FetchRound round) {
+    return round.mustAnswer() || round.isEnough(minBytes) || leftNanos() <= 0;
+  }
+
+  private boolean needsConversion(FetchRound round) {
+    return round.bytes() > 0 && context.version() < FetchRound.FIRST_WITH_BATCHES;
   }
 
   private static long mostAtOnce(RequestContext context) {
@@ -127,50 +141,49 @@ final class FetchInFlight {
    * Off the event loop: whoever reads a log from its beginning must not make the others wait that
    * share the loop.
    */
-  private void bring(FetchRound round) {
+  private void goOnAside(FetchRound round) {
+    boolean ready;
     try {
-      round.bring();
+      round.readPutOff();
+      ready = isDue(round) && prepare(round);
     } catch (RuntimeException bug) {
-      log.error("fetch failed request=[{}]", context, bug);
-      round.discard();
-      answer.close("fetch failed");
+      fail(round, bug);
       return;
     }
-    send(round);
-  }
-
-  /** Off the event loop: what was found is read, and rewritten for an older client. */
-  private void convert(FetchRound round) {
-    try {
-      round.convert(reads);
-    } catch (RuntimeException bug) {
-      log.error("conversion failed request=[{}]", context, bug);
-      round.discard();
-      answer.close("conversion failed");
-      return;
-    }
-    long leftNanos = leftNanos();
-    if (round.bytes() > 0 || round.mustAnswer() || leftNanos <= 0) {
+    if (ready) {
       send(round);
       return;
     }
-    // All that was found is of no use to such a client: it waits for more.
     round.discard();
     try {
-      context.eventLoop().execute(() -> await(round, leftNanos));
+      context.eventLoop().execute(() -> await(round));
     } catch (RejectedExecutionException eventLoopEnded) {
       answer.none();
     }
   }
 
-  private void await(FetchRound round, long leftNanos) {
+  /**
+   * Brings what was found into memory, or rewrites it for an older client.
+   *
+   * @return false if all of it is of no use to such a client, which can wait for more
+   */
+  private boolean prepare(FetchRound round) {
+    if (!needsConversion(round)) {
+      round.bring(turns);
+      return true;
+    }
+    round.convert(reads);
+    return round.bytes() > 0 || round.mustAnswer() || leftNanos() <= 0;
+  }
+
+  private void await(FetchRound round) {
     FetchWait next =
         new FetchWait(
             Math.max(1, minBytes - round.bytes()),
             round.watches(),
             () -> context.eventLoop().execute(this::onWoken));
     wait = next;
-    timer = context.eventLoop().schedule(next::wake, leftNanos, TimeUnit.NANOSECONDS);
+    timer = context.eventLoop().schedule(next::wake, leftNanos(), TimeUnit.NANOSECONDS);
     context.closeHooks().add(onClosed);
     scope.listen(next::wake);
     if (!next.isDone()) {

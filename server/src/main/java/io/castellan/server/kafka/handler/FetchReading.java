@@ -3,6 +3,7 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchTarget;
 import io.castellan.server.kafka.log.AbortedTxn;
 import io.castellan.server.kafka.log.LeaderEpochs;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * @param error {@code NONE}, or why there is nothing
  * @param view the log as it was read, null if there is an error
  * @param slice the batches as they are stored; this holds them, or {@code records} does
- * @param records the batches converted
+ * @param records the batches converted, or as a backfill sends them
  * @param maxBytes how many bytes of this partition were wanted at most
  * @param aborted the transactions aborted among them, null unless only committed ones were asked
  *     for
@@ -90,18 +91,9 @@ record FetchReading(
     return withRecords(null);
   }
 
-  FetchReading withRecords(@Nullable RecordsPayload converted) {
+  FetchReading withRecords(@Nullable RecordsPayload instead) {
     return new FetchReading(
-        topic,
-        target,
-        error,
-        view,
-        null,
-        converted,
-        maxBytes,
-        aborted,
-        divergence,
-        preferredReplica);
+        topic, target, error, view, null, instead, maxBytes, aborted, divergence, preferredReplica);
   }
 
   /** Whether the records can be sent without waiting for a disk. */
@@ -109,14 +101,22 @@ record FetchReading(
     return slice == null || slice.isAtHand();
   }
 
-  /** The same with its records in memory; an error where they cannot be read. */
-  FetchReading brought() {
+  /** How many bytes of records it has. */
+  int sizeInBytes() {
+    return slice != null ? slice.sizeInBytes() : records == null ? 0 : records.sizeInBytes();
+  }
+
+  /**
+   * The same with its records in memory; an error where they cannot be read.
+   *
+   * @param turns by which they are sent if they come from the disk; null for at once
+   */
+  FetchReading brought(@Nullable BackfillTurns turns) {
     if (slice == null || slice.isAtHand()) {
       return this;
     }
     try {
-      slice.bring();
-      return this;
+      return slice.bring() || turns == null ? this : withRecords(new BackfillRecords(slice, turns));
     } catch (StorageException e) {
       log.error("read failed partition={}-{}", topic, target.wanted().partition(), e);
       slice.release();

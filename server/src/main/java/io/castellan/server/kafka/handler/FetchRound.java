@@ -1,10 +1,13 @@
 package io.castellan.server.kafka.handler;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchScope;
 import io.castellan.server.kafka.fetch.FetchTarget;
 import io.castellan.server.kafka.log.AbortedTxn;
@@ -28,8 +31,15 @@ import org.slf4j.LoggerFactory;
  * One pass of a fetch over its partitions: what each of them has at this moment. It holds the
  * slices that it found until {@link #response} hands them on, or {@link #discard} lets go of them.
  * Belongs to the request, which may hand it from thread to thread.
+ *
+ * <p>The pass begins on the event loop, which must not wait for a disk. The first log that might
+ * make it wait is put off, and so are all after it that have records, since each gets what those
+ * before have left of the answer's size: {@link #readPutOff} reads them.
  */
 final class FetchRound {
+  /** A log that is yet to be read, and the place of its reading among the others. */
+  private record PutOff(int index, String topic, FetchTarget target, LogView view) {}
+
   private static final Logger log = LoggerFactory.getLogger(FetchRound.class);
 
   /** The first version that knows zstd (KIP-110). */
@@ -48,9 +58,11 @@ final class FetchRound {
   private final List<FetchWait.Watch> watches = new ArrayList<>();
   private final List<FetchingReplica.Settled> settled = new ArrayList<>();
   private final List<FetchReading> readings;
+  private final List<PutOff> putOff = new ArrayList<>();
   private int remainingBytes;
   private long bytes;
   private boolean mustAnswer;
+  private boolean keepsUp;
 
   /** Whether some of what was found is of a segment after which there are others to be read. */
   private boolean inOlderSegment;
@@ -147,7 +159,7 @@ final class FetchRound {
     } else {
       watches.add(watch);
     }
-    FetchReading reading = readLog(topic, target, view);
+    FetchReading reading = readOrPutOff(topic, target, view);
     if (replica != null && reading.error() == ErrorCode.NONE) {
       replica.has(partition, role.leaderEpoch(), wanted);
     }
@@ -164,14 +176,49 @@ final class FetchRound {
         : -1;
   }
 
-  private FetchReading readLog(String topic, FetchTarget target, LogView view) {
+  private FetchReading readOrPutOff(String topic, FetchTarget target, LogView view) {
+    FetchReading reading =
+        putOff.isEmpty() || !view.hasRecordsAt(target.wanted().fetchOffset(), isolation)
+            ? readLog(topic, target, view, false)
+            : null;
+    if (reading != null) {
+      return reading;
+    }
+    putOff.add(new PutOff(readings.size(), topic, target, view));
+    return FetchReading.of(topic, target, view, null, 0, null);
+  }
+
+  /** Whether nothing has been put off. */
+  boolean isRead() {
+    return putOff.isEmpty();
+  }
+
+  /** Reads what has been put off. May wait for disks, so not on an event loop. */
+  void readPutOff() {
+    for (PutOff one : putOff) {
+      FetchReading reading =
+          one.view.isCutSince() // deposed while this waited for its lane
+              ? FetchReading.failed(one.topic, one.target, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+              : requireNonNull(readLog(one.topic, one.target, one.view, true));
+      mustAnswer |= reading.isNewsInItself();
+      readings.set(one.index, reading);
+    }
+    putOff.clear();
+  }
+
+  /** Null if it would have to wait, and may not. */
+  private @Nullable FetchReading readLog(
+      String topic, FetchTarget target, LogView view, boolean mayWait) {
     Fetch.Request.Partition wanted = target.wanted();
     int maxBytes = Math.min(Math.max(wanted.partitionMaxBytes(), 0), remainingBytes);
     // Before version 3 each partition is given something; its first message is cut when it is sent.
     boolean wholeFirstBatch = context.version() < 3 ? maxBytes > 0 : bytes == 0;
     LogSlice slice = null;
     try {
-      LogRead read = view.read(wanted.fetchOffset(), maxBytes, isolation, wholeFirstBatch);
+      LogRead read = view.read(wanted.fetchOffset(), maxBytes, isolation, wholeFirstBatch, mayWait);
+      if (read == null) {
+        return null;
+      }
       if (read.error() != ErrorCode.NONE) {
         return FetchReading.failed(topic, target, read.error());
       }
@@ -182,6 +229,7 @@ final class FetchRound {
       }
       if (slice != null) {
         bytes += slice.sizeInBytes();
+        keepsUp = keepsUp || slice.isJustWritten();
         inOlderSegment |= slice.isBeforeSegmentOf(isolation);
         remainingBytes = Math.max(0, remainingBytes - slice.sizeInBytes());
       }
@@ -229,7 +277,7 @@ final class FetchRound {
         FetchReading converted = conversion.convert(before, slice, view);
         readings.set(i, converted);
         mustAnswer |= converted.error() != ErrorCode.NONE;
-        bytes += converted.records() == null ? 0 : converted.records().sizeInBytes();
+        bytes += converted.sizeInBytes();
       }
     }
   }
@@ -244,9 +292,20 @@ final class FetchRound {
     return true;
   }
 
-  /** Brings what was found into memory. May wait for disks, so not on an event loop. */
-  void bring() {
-    readings.replaceAll(FetchReading::brought);
+  /**
+   * Brings what was found into memory. May wait for disks, so not on an event loop.
+   *
+   * @param turns by which a consumer gets what comes from the disk. A follower takes none: records
+   *     are not safe until it has them, producers wait for its other partitions, and it has a
+   *     throttle of its own
+   */
+  void bring(BackfillTurns turns) {
+    readings.replaceAll(reading -> reading.brought(replica == null ? turns : null));
+  }
+
+  /** Whether some of what was found has just been written. */
+  boolean keepsUp() {
+    return keepsUp;
   }
 
   /** Whether something must be told at once, however few bytes there are. */
@@ -308,9 +367,9 @@ final class FetchRound {
     List<Fetch.Response.PartitionData> answers = new ArrayList<>(readings.size());
     traffic.onFetch(readings.size());
     for (FetchReading reading : readings) {
-      if (replica != null && reading.topic() != null && reading.slice() != null) {
+      if (replica != null && reading.topic() != null && reading.sizeInBytes() > 0) {
         int partition = reading.target().wanted().partition();
-        replica.onSent(reading.topic(), partition, reading.slice().sizeInBytes());
+        replica.onSent(reading.topic(), partition, reading.sizeInBytes());
       }
       answers.add(reading.answer(context.version(), hints));
       if (reading.error() != ErrorCode.NONE) {

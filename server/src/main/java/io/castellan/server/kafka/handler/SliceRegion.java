@@ -21,7 +21,7 @@ final class SliceRegion extends DefaultFileRegion implements Streamable {
 
   @Override
   public RecordsStream stream() {
-    return new SliceStream(slice);
+    return SliceStream.read(slice);
   }
 
   @Override

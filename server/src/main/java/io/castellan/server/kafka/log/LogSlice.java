@@ -65,12 +65,21 @@ public final class LogSlice {
    * be {@linkplain #bring brought} first, by a thread that can wait.
    */
   public boolean isAtHand() {
-    return view.hasJustWritten(this) || segment.warmth().has(position, size);
+    return segment.warmth().has(position, size, segment.sizeInBytes());
   }
 
-  /** Brings the bytes into the system's memory; may wait for a disk. */
-  public void bring() {
-    segment.warmth().bring(path(), channel(), position, size);
+  /** Whether it has been written a moment ago, so that its reader keeps up with the log. */
+  public boolean isJustWritten() {
+    return segment.warmth().isJustWritten(position, segment.sizeInBytes());
+  }
+
+  /**
+   * Brings the bytes into the system's memory; may wait for a disk.
+   *
+   * @return true if they were there, and what follows them seems to be; false for a backfill
+   */
+  public boolean bring() {
+    return segment.warmth().bring(path(), channel(), position, size, segment.sizeInBytes());
   }
 
   /**
@@ -125,6 +134,14 @@ public final class LogSlice {
   /** A part of it, which takes its place: this one must not be released any more. */
   public LogSlice part(int from, int partBytes) {
     return new LogSlice(view, segment, position + from, partBytes);
+  }
+
+  /** A part of it beside it: both must be released. */
+  public LogSlice retainedPart(int from, int partBytes) {
+    if (!segment.retain()) {
+      throw new IllegalStateException("slice used after its release: " + this);
+    }
+    return part(from, partBytes);
   }
 
   /** Lets go of the segment. */

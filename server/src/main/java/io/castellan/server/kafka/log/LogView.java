@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.log;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,6 +98,11 @@ public final class LogView {
     return truncations;
   }
 
+  /** Whether the log's end has been cut after this view: then its files may hold other records. */
+  public boolean isCutSince() {
+    return latest.get().truncations != truncations;
+  }
+
   /**
    * The largest timestamp of a segment: of the last one as of this view, since the segment knows of
    * appends before anybody may see them.
@@ -118,12 +125,6 @@ public final class LogView {
       size += segments[i].sizeInBytes();
     }
     return size;
-  }
-
-  /** Whether a slice is of the last that was written, which no system has forgotten yet. */
-  boolean hasJustWritten(LogSlice slice) {
-    return slice.segmentBaseOffset() == segments[segments.length - 1].baseOffset()
-        && slice.position() >= activeBytes - Warmth.JUST_WRITTEN_BYTES;
   }
 
   /** Whether an offset belongs to a segment after the one that begins at a base offset. */
@@ -158,6 +159,16 @@ public final class LogView {
    *     otherwise nothing is returned then
    */
   public LogRead read(long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch) {
+    return requireNonNull(read(offset, maxBytes, isolation, wholeFirstBatch, true));
+  }
+
+  /**
+   * The same, for a thread that may not be able to wait for a disk.
+   *
+   * @return null if it cannot, and index or batches that must be looked at may lie on a disk only
+   */
+  public @Nullable LogRead read(
+      long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch, boolean mayWait) {
     if (offset < logStartOffset || offset > logEndOffset) {
       return LogRead.OUT_OF_RANGE;
     }
@@ -166,17 +177,23 @@ public final class LogView {
       return LogRead.NOTHING;
     }
     try {
-      return read(offset, maxBytes, limit, wholeFirstBatch);
+      return readBelow(limit, offset, maxBytes, wholeFirstBatch, mayWait);
     } catch (SegmentGoneException e) {
       // Deleted, or compacted, after this view was sampled: only the newest one can tell which.
       LogView newest = latest.get();
       return newest == this
           ? LogRead.CLOSED
-          : newest.read(offset, maxBytes, isolation, wholeFirstBatch);
+          : newest.read(offset, maxBytes, isolation, wholeFirstBatch, mayWait);
     }
   }
 
-  private LogRead read(long offset, int maxBytes, long limit, boolean wholeFirstBatch) {
+  /** Whether a reader finds anything at an offset, given room for it. */
+  public boolean hasRecordsAt(long offset, Isolation isolation) {
+    return offset >= logStartOffset && offset < limit(isolation);
+  }
+
+  private @Nullable LogRead readBelow(
+      long limit, long offset, int maxBytes, boolean wholeFirstBatch, boolean mayWait) {
     for (int i = floorIndex(offset); i < segments.length && segments[i].baseOffset() < limit; i++) {
       Segment segment = segments[i];
       if (!segment.retain()) {
@@ -184,7 +201,11 @@ public final class LogView {
       }
       LogSlice slice = null;
       try {
-        slice = slice(i, offset, maxBytes, limit, wholeFirstBatch);
+        int from = mayWait ? searchFrom(i, offset) : searchAtHandFrom(i, offset);
+        if (from == Warmth.UNKNOWN) {
+          return null;
+        }
+        slice = slice(i, from, offset, maxBytes, limit, wholeFirstBatch);
       } finally {
         if (slice == null) {
           segment.release();
@@ -199,36 +220,49 @@ public final class LogView {
     return LogRead.NOTHING;
   }
 
+  /** The position of a batch that is not after the one with an offset. */
+  private int searchFrom(int index, long offset) {
+    return isOfLastAppend(index, offset) ? lastAppendPosition : segments[index].positionOf(offset);
+  }
+
+  /** The same if index and batches seem to be in memory, else {@link Warmth#UNKNOWN}. */
+  private int searchAtHandFrom(int index, long offset) {
+    Warmth warmth = segments[index].warmth();
+    int lately = warmth.startOfAppendsWith(offset);
+    if (lately != Warmth.UNKNOWN) {
+      return Math.max(lately, searchFrom(index, offset));
+    }
+    if (!warmth.isBeingRead()) {
+      return Warmth.UNKNOWN;
+    }
+    int from = searchFrom(index, offset);
+    return warmth.has(from, 1, segments[index].sizeInBytes()) ? from : Warmth.UNKNOWN;
+  }
+
+  /** A reader that keeps up wants the last append: no need to look for it. */
+  private boolean isOfLastAppend(int index, long offset) {
+    return index == segments.length - 1
+        && offset >= lastAppendOffset
+        && lastAppendOffset >= segments[index].baseOffset();
+  }
+
   private static LogRead released(LogSlice slice) {
     slice.release();
     return LogRead.NOTHING;
   }
 
   private @Nullable LogSlice slice(
-      int index, long offset, int maxBytes, long limit, boolean wholeFirstBatch) {
+      int index, int from, long offset, int maxBytes, long limit, boolean wholeFirstBatch) {
     Segment segment = segments[index];
     int until = positionOf(limit, index);
-    int position;
+    if (from >= until) {
+      return null;
+    }
+    int position = from;
     int firstBytes = 0;
-    if (index == segments.length - 1
-        && offset >= lastAppendOffset
-        && lastAppendOffset >= segment.baseOffset()) {
-      // A reader that keeps up wants the last append: no need to look for it. The size of its first
-      // batch matters only if not all of it can be returned.
-      position = lastAppendPosition;
-      if (position >= until) {
-        return null;
-      }
-      if (maxBytes < until - position || offset > lastAppendOffset) {
-        BatchCursor cursor = segment.findFrom(position, offset, until);
-        if (cursor == null) {
-          return null;
-        }
-        position = cursor.position();
-        firstBytes = cursor.sizeInBytes();
-      }
-    } else {
-      BatchCursor cursor = segment.find(offset, until);
+    // Of the last append, the size of the first batch matters only if not all can be returned.
+    if (!isOfLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
+      BatchCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
         return null;
       }

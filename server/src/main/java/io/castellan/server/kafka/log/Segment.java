@@ -35,7 +35,7 @@ public final class Segment {
   private final long baseOffset;
   private final SegmentIndexes indexes;
   private final AtomicReference<@Nullable AppendFile> file = new AtomicReference<>();
-  private final Warmth warmth = new Warmth();
+  private final Warmth warmth = new Warmth(System::nanoTime);
   private final AtomicBoolean hasOpenFiles = new AtomicBoolean();
   private final AtomicInteger holders = new AtomicInteger(1);
   private final long createdMs;
@@ -345,6 +345,7 @@ public final class Segment {
     int position = size;
     int bytes = records.readableBytes();
     file().stage(records);
+    warmth.onAppend(position, records.getLong(records.readerIndex()));
     if (!firstTimestampKnown && position == 0) {
       firstTimestamp = largest.timestamp();
       firstTimestampKnown = true;

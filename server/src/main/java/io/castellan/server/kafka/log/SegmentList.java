@@ -58,7 +58,6 @@ final class SegmentList {
   void add(long baseOffset, LogConfig config, long nowMs) {
     Segment next = Segment.create(directory, baseOffset, config.preallocatedBytes(), nowMs);
     next.countIn(openFiles);
-    active().warmth().onWritten(active().sizeInBytes());
     segments = Arrays.copyOf(segments, segments.length + 1);
     segments[segments.length - 1] = next;
   }

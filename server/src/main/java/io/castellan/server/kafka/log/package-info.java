@@ -5,7 +5,8 @@
  * <p>{@link io.castellan.server.kafka.log.PartitionLog} is the log as its lane sees it; {@link
  * io.castellan.server.kafka.log.LogView} is the log as everybody else does: an immutable snapshot
  * that reads are made on. {@link io.castellan.server.kafka.log.LogDirectory} is one of the {@code
- * log.dirs}. Nothing here has a lock, a thread or a clock.
+ * log.dirs}. Nothing here has a lock or a thread, and only the guess at what is in memory has a
+ * clock.
  *
  * <h2>What looks wrong and is right</h2>
  *

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.FetchLimits;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.Handler;
@@ -67,6 +68,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -151,7 +153,7 @@ final class DataPath implements AutoCloseable {
             cluster,
             new FetchSessions(100, Clock.SYSTEM, Long.MAX_VALUE),
             readLane,
-            50 << 20,
+            new FetchLimits(50 << 20, 100, 25),
             traffic,
             ReplicationThrottle.NONE));
     table.serve(new ListOffsetsHandler(partitions.table(), cluster, readLane, Clock.SYSTEM));
@@ -281,6 +283,11 @@ final class DataPath implements AutoCloseable {
   /** A partition that this broker leads. */
   PartitionProxy partition(String topic, int partition) {
     return Objects.requireNonNull(partitions.table().find(topic, partition));
+  }
+
+  /** Where fetches wait for the disk, one after the other. */
+  Executor reads() {
+    return readLane;
   }
 
   static Uuid idOf(String topic) {

@@ -158,6 +158,33 @@ class PartitionLogTest {
     }
   }
 
+  @Test
+  void whoCannotWaitFindsWhatWasWrittenLatelyAndNothingOlder() throws Exception {
+    try (TestLog test = TestLog.create(root, "segment.bytes", "2000000")) {
+      test.appendValues(1, "before");
+      test.restart();
+      assertFalse(findsWithoutWaiting(test, 0));
+      String large = "x".repeat(5000); // an entry of the index for each, and a roll now and then
+      for (int offset = 1; offset < 1000; offset++) {
+        test.appendValues(1, large);
+        assertTrue(findsWithoutWaiting(test, Math.max(1, offset - 300)), "at " + offset);
+      }
+      assertFalse(findsWithoutWaiting(test, 0));
+    }
+  }
+
+  private static boolean findsWithoutWaiting(TestLog test, long offset) {
+    LogRead read = test.log.view().read(offset, 1, Isolation.LOG_END, true, false);
+    if (read == null) {
+      return false;
+    }
+    LogSlice slice = read.slice();
+    assertNotNull(slice);
+    assertEquals(offset, slice.batches(Long.MAX_VALUE).get(0).lastOffset());
+    slice.release();
+    return true;
+  }
+
   private static boolean isAtHand(TestLog test, long offset) {
     LogSlice slice = test.log.view().read(offset, 1000, Isolation.LOG_END, true).slice();
     assertNotNull(slice);

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -80,9 +81,9 @@ class WaitingConversionsTest {
     while (sent.readableBytes() < converted.sizeInBytes()) {
       converted.next(
           part -> {
-            assertNotNull(part);
-            sent.writeBytes(part);
-            part.release();
+            ByteBuf bytes = assertInstanceOf(ByteBuf.class, part);
+            sent.writeBytes(bytes);
+            bytes.release();
           });
     }
     assertEquals(converted.sizeInBytes(), sent.readableBytes());

@@ -4,96 +4,132 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.lane.ManualClock;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** What is believed to be in memory. */
 class WarmthTest {
   private static final int MIB = 1 << 20;
+  private static final int FILE_BYTES = 1024 * MIB;
+  private static final long BELIEVED_MS = TimeUnit.NANOSECONDS.toMillis(Warmth.BELIEVED_NANOS);
 
-  @TempDir Path directory;
-  private final Warmth warmth = new Warmth();
-  private Path file = Path.of("");
+  private final ManualClock clock = new ManualClock();
+  private final Warmth warmth = new Warmth(clock::nanoTime);
 
-  @BeforeEach
-  void makeFile() throws IOException {
-    file = Files.write(directory.resolve("file"), new byte[MIB]);
+  private void find(int mib) throws IOException {
+    assertTrue(warmth.bring(mib * MIB, MIB, FILE_BYTES, (position, size) -> true));
   }
 
-  private void bring(int position) throws IOException {
-    try (FileChannel channel = FileChannel.open(file)) {
-      warmth.bring(file, channel, position, MIB);
-    }
-  }
-
-  @Test
-  void whatWasBroughtIsThere() throws IOException {
-    assertFalse(warmth.has(0, MIB));
-    bring(0);
-    assertTrue(warmth.has(0, MIB));
-    assertFalse(warmth.has(0, 100 * MIB));
+  private boolean has(int mib) {
+    return warmth.has(mib * MIB, MIB, FILE_BYTES);
   }
 
   @Test
   void whatLiesBetweenTwoFindingsIsBelievedToBeThere() throws IOException {
-    warmth.bring(0, MIB, (position, size) -> true);
-    assertTrue(warmth.has(4 * MIB, MIB));
+    assertFalse(has(0));
+    find(0);
+    assertTrue(has(0) && has(4));
+    assertFalse(has(5));
+  }
+
+  @Test
+  void aFindingIsNotBelievedForEver() throws IOException {
+    find(0);
+    clock.advanceMs(BELIEVED_MS - 1);
+    assertTrue(has(0) && warmth.isBeingRead());
+    clock.advanceMs(1);
+    assertFalse(has(0) || warmth.isBeingRead());
   }
 
   @Test
   void whatTheSystemHasReadAheadSaysNothingOfTheRest() throws IOException {
+    assertEquals(List.of(5L * MIB - 1, 9L * MIB - 1), seeksOfColdReader(8, FILE_BYTES));
+  }
+
+  @Test
+  void norDoesWhatLiesBeyondTheFilesEnd() throws IOException {
+    assertEquals(List.of(4L * MIB - 1), seeksOfColdReader(3, 4 * MIB));
+  }
+
+  private List<Long> seeksOfColdReader(int mibs, int fileBytes) throws IOException {
     List<Long> seeks = new ArrayList<>();
-    for (int at = 0; at < 8 * MIB; at += MIB) {
+    for (int at = 0; at < mibs * MIB; at += MIB) {
       long readAhead = at + 2L * MIB;
-      warmth.bring(
-          at,
-          MIB,
+      Warmth.Trial trial =
           (position, size) -> {
-            if (position >= readAhead) {
+            boolean missing = position >= readAhead && position < fileBytes;
+            if (missing) {
               seeks.add(position);
             }
-            return position < readAhead;
-          });
-      assertFalse(warmth.has(at + MIB, MIB), "after " + at);
+            return !missing;
+          };
+      assertFalse(warmth.bring(at, MIB, fileBytes, trial), "at " + at);
+      assertFalse(warmth.has(at + MIB, MIB, fileBytes) || warmth.isBeingRead(), "after " + at);
     }
-    assertEquals(List.of(5L * MIB - 1, 9L * MIB - 1), seeks);
+    return seeks;
   }
 
   @Test
   void readersFarApartDoNotForgetEachOthersFindings() throws IOException {
     for (int reader = 0; reader < 8; reader++) {
-      bring(reader * 100 * MIB);
+      find(reader * 100);
     }
     for (int reader = 0; reader < 8; reader++) {
-      assertTrue(warmth.has(reader * 100 * MIB, MIB), "reader " + reader);
+      assertTrue(has(reader * 100), "reader " + reader);
     }
   }
 
   @Test
   void aReaderThatGoesOnTakesNobodysPlace() throws IOException {
-    bring(1000 * MIB);
-    for (int position = 0; position < 50; position++) {
-      bring(position * MIB);
+    find(1000);
+    for (int mib = 0; mib < 50; mib++) {
+      find(mib);
     }
-    assertTrue(warmth.has(1000 * MIB, MIB));
-    assertTrue(warmth.has(49 * MIB, MIB));
-    assertFalse(warmth.has(0, MIB));
+    assertTrue(has(1000) && has(49));
+    assertFalse(has(0));
   }
 
   @Test
   void theReaderThatHasNotBeenHereForLongestIsForgotten() throws IOException {
     for (int reader = 0; reader < 9; reader++) {
-      bring(reader * 100 * MIB);
+      find(reader * 100);
     }
-    assertFalse(warmth.has(0, MIB));
-    assertTrue(warmth.has(100 * MIB, MIB));
-    assertTrue(warmth.has(800 * MIB, MIB));
+    assertFalse(has(0));
+    assertTrue(has(100) && has(800));
+  }
+
+  @Test
+  void ofAQuietLogOnlyTheLatestAppendsAreThere() {
+    warmth.onAppend(0, 0);
+    assertTrue(warmth.has(0, 100, 100));
+    clock.advanceMs(BELIEVED_MS);
+    assertFalse(warmth.has(0, 100, 100));
+    warmth.onAppend(100, 1);
+    assertTrue(warmth.has(100, 100, 200));
+    assertFalse(warmth.has(0, 200, 200));
+    assertEquals(100, warmth.startOfAppendsWith(1));
+    assertEquals(Warmth.UNKNOWN, warmth.startOfAppendsWith(0));
+  }
+
+  @Test
+  void aTrickleKeepsTheLastSecondsThereAndNotAllBefore() {
+    for (int second = 0; second < 300; second++) {
+      warmth.onAppend(second, second);
+      assertTrue(warmth.isJustWritten(Math.max(0, second - 10), second + 1), "at " + second);
+      assertFalse(second >= 60 && warmth.isJustWritten(second - 60, second + 1), "at " + second);
+      clock.advanceMs(1000);
+    }
+  }
+
+  @Test
+  void whatIsWrittenAfterACutIsThere() {
+    warmth.onAppend(1000, 10);
+    warmth.onAppend(500, 5);
+    assertTrue(warmth.isJustWritten(500, 600));
+    assertEquals(500, warmth.startOfAppendsWith(10));
   }
 }

@@ -1,0 +1,99 @@
+package io.castellan.server.kafka.handler;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.schema.RecordsStream;
+import io.castellan.kafka.protocol.schema.Streamable;
+import io.castellan.server.kafka.fetch.BackfillTurns;
+import io.castellan.server.kafka.log.LogContents;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.lane.ManualClock;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.FileRegion;
+import io.netty.util.ReferenceCountUtil;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How records leave that have come from the disk. */
+class BackfillRecordsTest {
+  private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
+  private final BackfillTurns turns =
+      new BackfillTurns((delayNanos, task) -> loop.add(task), new ManualClock(), 25);
+  private final List<Object> parts = new ArrayList<>();
+  private final byte[] stored;
+  private final FileChannel file;
+  private final BackfillRecords records;
+
+  BackfillRecordsTest(@TempDir Path root) throws IOException {
+    LogSlice slice = LogContents.slice(root, 300_000);
+    stored = Files.readAllBytes(slice.path());
+    file = slice.channel();
+    records = new BackfillRecords(slice, turns);
+  }
+
+  @AfterEach
+  void nothingIsLeftOpen() {
+    parts.forEach(ReferenceCountUtil::release);
+    assertFalse(file.isOpen());
+  }
+
+  @Test
+  void inOnePieceWhereNobodyKeepsUp() throws IOException {
+    parts.add(assertInstanceOf(FileRegion.class, records.transfer(stored.length)));
+    assertArrayEquals(stored, sent());
+  }
+
+  @Test
+  void partByPartFromTheirFileWhereSomebodyDoes() throws IOException {
+    turns.onKeptUp();
+    takeAll((RecordsStream) records.transfer(stored.length));
+    assertTrue(parts.stream().allMatch(FileRegion.class::isInstance));
+    assertArrayEquals(stored, sent(), "the parts hold the file, when their stream does no more");
+  }
+
+  @Test
+  void byTurnsTooWhereTheyMustBeEncrypted() throws IOException {
+    turns.onKeptUp();
+    takeAll(((Streamable) records.transfer(stored.length)).stream());
+    assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
+    assertArrayEquals(stored, sent());
+  }
+
+  private void takeAll(RecordsStream stream) {
+    for (int taken = 0; taken < 3; taken++) {
+      stream.next(parts::add);
+      assertEquals(taken, parts.size(), "not before its turn");
+      loop.remove().run();
+    }
+    stream.release();
+  }
+
+  private byte[] sent() throws IOException {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (Object part : parts) {
+      if (part instanceof FileRegion region) {
+        while (region.transferred() < region.count()) {
+          region.transferTo(Channels.newChannel(all), region.transferred());
+        }
+      } else {
+        all.write(ByteBufUtil.getBytes((ByteBuf) part));
+      }
+    }
+    return all.toByteArray();
+  }
+}
