@@ -1,36 +1,55 @@
 package io.castellan.compat.bench;
 
+import io.castellan.compat.client.MeasureLatency;
+import io.castellan.compat.client.ReadFromStart;
 import io.castellan.compat.harness.Pair;
 import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
 import io.castellan.compat.harness.Workspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * Who consumes at a log's end must not notice that another one reads the log from its beginning,
- * which is in no memory any more. That one's own work is not the server's, and would be done on
- * another machine: it gets the processors only when nobody else wants them.
+ * which is in no memory any more, as fast as he can.
+ *
+ * <p>One client writes and reads at the end all the time. In each round the log is taken out of
+ * memory, then that client is alone for some seconds, then the reader reads for as many; the
+ * medians of the rounds count, and the worst is stated.
+ *
+ * <p>The reader's own work is not the server's, and would be done on another machine: for the goal
+ * he has a processor for himself, and the server and the other client have the rest, alone as well
+ * as beside him. Some rounds before, all share all processors. That tells more of the machine: a
+ * virtual one with a quota is stopped for milliseconds by a plain {@code dd} from its disk.
  */
 final class ColdReader {
   private static final String TOPIC = "cold";
+  private static final String TIMES = "  times that of before";
+  private static final String SPEED = "  the reader's MB/s";
   private static final int RECORDS = 3 << 20;
   private static final int RATE = 2_000;
-  private static final int MEASURED_SECONDS = 8;
-
-  /** How long before the measurement the reader starts, so that it is under way by then. */
-  private static final int HEAD_START_SECONDS = 3;
+  private static final int WARM_UP_ROUNDS = 3;
+  private static final int SHARING_ROUNDS = 3;
+  private static final int APART_ROUNDS = 9;
+  private static final int FIRST_APART = WARM_UP_ROUNDS + SHARING_ROUNDS;
+  private static final int ROUNDS = FIRST_APART + APART_ROUNDS;
+  private static final int FORGETTING_SECONDS = 2;
+  private static final int MEASURED_SECONDS = 5;
+  private static final int ROUND_SECONDS = FORGETTING_SECONDS + 2 * MEASURED_SECONDS;
 
   private final Loads loads;
 
@@ -39,89 +58,180 @@ final class ColdReader {
   }
 
   /**
-   * Microseconds from when a record was due until its consumer had it.
+   * A round: the 99th percentiles, in microseconds from when a record was due until its consumer
+   * had it.
    *
-   * @param readMegabytes a second, by the other reader
+   * @param readMegabytes a second, by the reader
+   * @param stolenMs by the host of a virtual machine, while he read
    */
-  private record Delays(double alone, double beside, double readMegabytes) {
+  private record Delays(double alone, double beside, double readMegabytes, long stolenMs) {}
+
+  /** The medians of some rounds, and the worst of them beside the reader. */
+  private record Summary(double alone, double beside, double worst, double readMegabytes) {
+    static Summary of(List<Delays> rounds) {
+      return new Summary(
+          median(rounds, Delays::alone),
+          median(rounds, Delays::beside),
+          rounds.stream().mapToDouble(Delays::beside).max().orElseThrow(),
+          median(rounds, Delays::readMegabytes));
+    }
+
+    private static double median(List<Delays> rounds, ToDoubleFunction<Delays> value) {
+      return rounds.stream().mapToDouble(value).sorted().toArray()[rounds.size() / 2];
+    }
+
     double times() {
       return beside / alone;
     }
   }
 
   void run(Consumer<Row> rows) {
-    Delays stock = delays("stock", Bench::stock);
-    Delays ours = delays("ours", Bench::ours);
-    rows.accept(Row.stated("p99 at a log's end, µs", stock.alone, ours.alone));
-    rows.accept(Row.stated("  while it is read from the disk", stock.beside, ours.beside));
-    rows.accept(
-        Row.stated("  at MB/s, from first to last", stock.readMegabytes, ours.readMegabytes));
-    rows.accept(Row.bounded("  times that of before", stock.times(), ours.times(), 2));
+    List<Delays> stockRounds = rounds("stock", Bench::stock);
+    List<Delays> ourRounds = rounds("ours", Bench::ours);
+    Summary stock = Summary.of(stockRounds.subList(FIRST_APART, ROUNDS));
+    Summary ours = Summary.of(ourRounds.subList(FIRST_APART, ROUNDS));
+    state(rows, "p99 at a log's end, µs", stock, ours);
+    rows.accept(Row.bounded(TIMES, stock.times(), ours.times(), 2));
+    // A reader who is starved disturbs nobody.
+    rows.accept(Row.atLeast(SPEED, stock.readMegabytes, ours.readMegabytes, 0.8));
+
+    stock = Summary.of(stockRounds.subList(WARM_UP_ROUNDS, FIRST_APART));
+    ours = Summary.of(ourRounds.subList(WARM_UP_ROUNDS, FIRST_APART));
+    state(rows, "the same, all sharing all processors", stock, ours);
+    rows.accept(Row.stated(TIMES, stock.times(), ours.times()));
+    rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes));
   }
 
-  private Delays delays(String name, Function<Path, Pair> start) {
+  private static void state(Consumer<Row> rows, String what, Summary stock, Summary ours) {
+    rows.accept(Row.stated(what, stock.alone, ours.alone));
+    rows.accept(Row.stated("  while it is read from the disk", stock.beside, ours.beside));
+    rows.accept(Row.stated("  in the worst round", stock.worst, ours.worst));
+  }
+
+  private List<Delays> rounds(String name, Function<Path, Pair> start) {
     try (Workspace workspace = new Workspace("bench-cold")) {
       Path directory = workspace.directory(name);
       try (Pair servers = start.apply(directory);
-          ToolRunner reader = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2).yielding()) {
+          ToolRunner tail = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2);
+          ToolRunner reader = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2)) {
         Subject subject = new Subject(name, servers);
         Bench.check(loads.createTopic(subject, TOPIC));
         Bench.check(loads.produce(subject, TOPIC, RECORDS, Loads.RECORD_SIZE, "1"));
-        Bench.check(Loads.consume(reader, subject, TOPIC, RECORDS / 10));
-        forget(directory); // before both: to write it would disturb as much as to read it
-        double alone = p99(subject);
-        CompletableFuture<Double> beside = CompletableFuture.supplyAsync(() -> p99(subject));
-        Bench.rest(Duration.ofSeconds(EndToEnd.WARM_UP_SECONDS - HEAD_START_SECONDS));
-        long begun = System.nanoTime();
-        double bytes = 0;
-        while (!beside.isDone()) {
-          Bench.check(Loads.consume(reader, subject, TOPIC, RECORDS));
-          bytes += (double) RECORDS * Loads.RECORD_SIZE;
-          forget(directory);
-        }
-        return new Delays(alone, beside.join(), bytes * 1e3 / (double) (System.nanoTime() - begun));
+        Machine.forget(files(directory)); // the first time takes long: all is yet to be written
+        List<Delays> rounds = measure(servers, tail, reader, directory);
+        rounds.forEach(round -> System.err.println(name + " " + round));
+        return rounds;
       }
     }
   }
 
-  private double p99(Subject subject) {
-    int warmUp = EndToEnd.WARM_UP_SECONDS;
-    ToolRun run =
-        Bench.check(loads.latency(subject, TOPIC, RATE, warmUp + MEASURED_SECONDS, warmUp));
-    return Double.parseDouble(run.out().strip().split(" ", -1)[1]);
+  private static List<Delays> measure(
+      Pair servers, ToolRunner tail, ToolRunner reader, Path directory) {
+    long readerPid = reader.pid();
+    List<Long> others = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
+    Path trace = directory.resolve("latencies");
+    long begun = System.nanoTime();
+    long[] readsAt = new long[ROUNDS];
+    Arrays.setAll(readsAt, round -> begun + nanos((round + 1) * ROUND_SECONDS - MEASURED_SECONDS));
+    CompletableFuture<String> traced = beside(tail, MeasureLatency.class, toTrace(servers, trace));
+    CompletableFuture<String> read = beside(reader, ReadFromStart.class, toRead(servers, readsAt));
+    long[] stolenMs = new long[ROUNDS];
+    long[] diskBytes = new long[ROUNDS];
+    for (int round = 0; round < ROUNDS; round++) {
+      if (round == FIRST_APART) {
+        Machine.setApart(readerPid, others);
+      }
+      Machine.forget(files(directory));
+      if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
+        throw new IllegalStateException("round " + round + ": the log was not forgotten in time");
+      }
+      Bench.restUntil(readsAt[round]);
+      stolenMs[round] = -Machine.stolenMs();
+      diskBytes[round] = -Machine.bytesFromDisk(servers.kafka().pid());
+      Bench.restUntil(readsAt[round] + nanos(MEASURED_SECONDS));
+      stolenMs[round] += Machine.stolenMs();
+      diskBytes[round] += Machine.bytesFromDisk(servers.kafka().pid());
+    }
+    List<String> reads = read.join().lines().toList();
+    traced.join();
+    LongBuffer latencies = load(trace);
+    return IntStream.range(0, ROUNDS)
+        .mapToObj(round -> delays(latencies, reads.get(round), diskBytes[round], stolenMs[round]))
+        .toList();
   }
 
-  /** Take the segments out of the system's memory: on the disk first, for only that can go. */
-  private static void forget(Path directory) {
-    List<String> segments;
-    try (Stream<Path> files = Files.walk(directory)) {
-      segments =
-          files
-              .map(Path::toString)
-              .filter(file -> file.endsWith(".log") && file.contains("/" + TOPIC + "-"))
-              .collect(Collectors.toList());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    List<String> sync = new ArrayList<>(List.of("sync"));
-    sync.addAll(segments);
-    run(sync);
-    for (String segment : segments) {
-      run(List.of("dd", "if=" + segment, "iflag=nocache", "count=0", "status=none"));
-    }
+  private static List<Object> toTrace(Pair servers, Path trace) {
+    return List.of(servers.bootstrap(), TOPIC, RATE, ROUNDS * ROUND_SECONDS, 0, "1", trace);
   }
 
-  private static void run(List<String> command) {
+  private static List<Object> toRead(Pair servers, long[] readsAt) {
+    List<Object> arguments =
+        new ArrayList<>(List.of(servers.bootstrap(), TOPIC, RECORDS, MEASURED_SECONDS));
+    Arrays.stream(readsAt).forEach(arguments::add);
+    return arguments;
+  }
+
+  private static CompletableFuture<String> beside(
+      ToolRunner runner, Class<?> client, List<Object> arguments) {
+    String[] words = arguments.stream().map(String::valueOf).toArray(String[]::new);
+    return CompletableFuture.supplyAsync(
+        () -> Loads.run(runner, client, words), task -> new Thread(task).start());
+  }
+
+  /**
+   * @param read a line of {@link ReadFromStart}
+   */
+  private static Delays delays(LongBuffer latencies, String read, long diskBytes, long stolenMs) {
+    long[] words = Arrays.stream(read.split(" ", -1)).mapToLong(Long::parseLong).toArray();
+    long from = words[0];
+    long until = words[1];
+    double bytes = (double) words[2] * Loads.RECORD_SIZE;
+    if ((double) diskBytes < 0.9 * bytes) {
+      throw new IllegalStateException(
+          "bytes from the disk: "
+              + diskBytes
+              + " (expected: about "
+              + (long) bytes
+              + ", as were read)");
+    }
+    return new Delays(
+        p99Micros(latencies, from - nanos(MEASURED_SECONDS), from),
+        p99Micros(latencies, from, until),
+        Math.rint(bytes * 1e3 / (double) (until - from)),
+        stolenMs);
+  }
+
+  /** Of the records that were due between two moments; not a number if there are none. */
+  private static double p99Micros(LongBuffer latencies, long from, long until) {
+    long[] sorted =
+        IntStream.range(0, latencies.limit() / 2)
+            .filter(i -> latencies.get(2 * i) >= from && latencies.get(2 * i) < until)
+            .mapToLong(i -> latencies.get(2 * i + 1))
+            .sorted()
+            .toArray();
+    return sorted.length == 0 ? Double.NaN : Math.rint(sorted[sorted.length * 99 / 100] / 1e3);
+  }
+
+  private static long nanos(int seconds) {
+    return TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  private static LongBuffer load(Path trace) {
     try {
-      int status = new ProcessBuilder(command).inheritIO().start().waitFor();
-      if (status != 0) {
-        throw new IllegalStateException(command + ": exit code " + status);
-      }
+      return ByteBuffer.wrap(Files.readAllBytes(trace)).asLongBuffer();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + command.get(0) + " ran", e);
+    }
+  }
+
+  /** The topic's segments and their indexes. */
+  private static List<Path> files(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files
+          .filter(file -> file.toString().matches(".*/" + TOPIC + "-0/[0-9]+\\.(log|index)"))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -18,7 +18,7 @@ final class EndToEnd {
   private static final int SECONDS = 40;
 
   /** Until then the client's compilers take the time of both from it, and of whatever it asks. */
-  static final int WARM_UP_SECONDS = 28;
+  private static final int WARM_UP_SECONDS = 28;
 
   private final Loads loads;
 

@@ -104,12 +104,7 @@ final class Loads implements AutoCloseable {
   }
 
   ToolRun consume(Subject subject, String topic, int records) {
-    return consume(kafka, subject, topic, records);
-  }
-
-  /** The same by tools of one's own, beside another load. */
-  static ToolRun consume(ToolRunner reader, Subject subject, String topic, int records) {
-    return reader.run(
+    return kafka.run(
         StockTool.CONSUMER_PERF,
         "--bootstrap-server",
         subject.servers().bootstrap(),
@@ -122,10 +117,6 @@ final class Loads implements AutoCloseable {
   }
 
   /** Prints the 50th, 99th and 99.9th percentile in microseconds. */
-  ToolRun latency(Subject subject, String topic, int rate, int seconds, int warmUpSeconds) {
-    return latency(subject.servers().bootstrap(), topic, rate, seconds, warmUpSeconds, "1");
-  }
-
   ToolRun latency(
       String bootstrap, String topic, int rate, int seconds, int warmUpSeconds, String acks) {
     return kafka.run(

@@ -1,6 +1,8 @@
 package io.castellan.compat.client;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -15,10 +17,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC RATE SECONDS WARM_UP_SECONDS ACKS}: sends records of 1 KiB, evenly at
- * {@code RATE} a second, and consumes them at the same time. Prints the 50th, the 99th and the
+ * {@code BOOTSTRAP TOPIC RATE SECONDS WARM_UP_SECONDS ACKS [TRACE]}: sends records of 1 KiB, evenly
+ * at {@code RATE} a second, and consumes them at the same time. Prints the 50th, the 99th and the
  * 99.9th percentile of the time from when a record was due to be sent to when the consumer had it,
- * in microseconds.
+ * in microseconds. The file {@code TRACE} gets two longs for each record: when it was due, by
+ * {@link System#nanoTime}, and the nanoseconds that it took.
  *
  * <p>A record's time starts when it was due, not when it was sent: a stall then counts for every
  * record that it delayed.
@@ -33,6 +36,7 @@ public final class MeasureLatency {
     int rate = Integer.parseInt(args[2]);
     int count = rate * Integer.parseInt(args[3]);
     int warmUp = rate * Integer.parseInt(args[4]);
+    long[] dueNanos = new long[count];
     long[] latencyNanos = new long[count];
     TopicPartition partition = new TopicPartition(args[1], 0);
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -53,11 +57,19 @@ public final class MeasureLatency {
           throw new IllegalStateException("produce failed", e);
         }
         for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(1))) {
-          latencyNanos[received] = System.nanoTime() - ByteBuffer.wrap(record.value()).getLong();
+          dueNanos[received] = ByteBuffer.wrap(record.value()).getLong();
+          latencyNanos[received] = System.nanoTime() - dueNanos[received];
           received++;
         }
       }
       sender.join();
+    }
+    if (args.length > 6) {
+      ByteBuffer trace = ByteBuffer.allocate(2 * Long.BYTES * count);
+      for (int i = 0; i < count; i++) {
+        trace.putLong(dueNanos[i]).putLong(latencyNanos[i]);
+      }
+      Files.write(Path.of(args[6]), trace.array());
     }
     long[] measured = Arrays.copyOfRange(latencyNanos, warmUp, count);
     Arrays.sort(measured);

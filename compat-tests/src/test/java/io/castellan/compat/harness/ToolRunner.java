@@ -36,7 +36,6 @@ public final class ToolRunner implements AutoCloseable {
   private final String extraClassPath;
   private final List<String> jvm;
   private final Duration limit;
-  private List<String> launcher = List.of();
   private @Nullable Host host;
 
   /** Tools of {@code release}, by their main classes. */
@@ -71,14 +70,9 @@ public final class ToolRunner implements AutoCloseable {
     return new ToolRunner(release, extraClassPath, all, limit);
   }
 
-  /**
-   * The same tools with only that time of the processors that nobody else wants: for clients that
-   * stand for those of other machines.
-   */
-  public ToolRunner yielding() {
-    ToolRunner yielding = with(List.of());
-    yielding.launcher = List.of("nice", "-n", "19");
-    return yielding;
+  /** The process in which the tools run; started now if it was not. */
+  public long pid() {
+    return running().process.pid();
   }
 
   /** The release whose tools these are. */
@@ -127,7 +121,7 @@ public final class ToolRunner implements AutoCloseable {
 
   private Host running() {
     if (host == null || !host.process.isAlive()) {
-      host = Host.start(launcher, release, extraClassPath, jvm);
+      host = Host.start(release, extraClassPath, jvm);
     }
     return host;
   }
@@ -143,8 +137,7 @@ public final class ToolRunner implements AutoCloseable {
   /** The JVM. */
   private record Host(
       Process process, DataOutputStream requests, DataInputStream answers, Path log) {
-    static Host start(
-        List<String> launcher, StockRelease release, String extraClassPath, List<String> jvm) {
+    static Host start(StockRelease release, String extraClassPath, List<String> jvm) {
       List<String> flags = new ArrayList<>(jvm);
       flags.addAll(
           List.of(
@@ -157,13 +150,12 @@ public final class ToolRunner implements AutoCloseable {
       flags.addAll(release.jvmFlags("ERROR"));
       try {
         Path log = Files.createTempFile("castellan-tools-" + release.id() + "-", ".log");
-        List<String> command = new ArrayList<>(launcher);
-        command.addAll(
+        List<String> command =
             Jvm.command(
                 flags,
                 Resources.classes().toString(),
                 ToolHost.class.getName(),
-                List.of(release.classPath() + extraClassPath)));
+                List.of(release.classPath() + extraClassPath));
         Process process = new ProcessBuilder(command).redirectError(log.toFile()).start();
         return new Host(
             process,
