@@ -92,8 +92,7 @@ final class ColdReader {
     Summary ours = Summary.of(ourRounds.subList(FIRST_APART, ROUNDS));
     state(rows, "p99 at a log's end, µs", stock, ours);
     rows.accept(Row.bounded(TIMES, stock.times(), ours.times(), 2));
-    // A reader who is starved disturbs nobody.
-    rows.accept(Row.atLeast(SPEED, stock.readMegabytes, ours.readMegabytes, 0.8));
+    rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes)); // what that costs
 
     stock = Summary.of(stockRounds.subList(WARM_UP_ROUNDS, FIRST_APART));
     ours = Summary.of(ourRounds.subList(WARM_UP_ROUNDS, FIRST_APART));

@@ -92,7 +92,10 @@ final class FetchInFlight {
     }
     context.closeHooks().remove(onClosed);
     if (!round.isRead() || !round.isAtHand() || needsConversion(round)) {
-      reads.execute(() -> goOnAside(round));
+      // A follower takes no turns: records are not safe until it has them, producers wait for its
+      // other partitions, and it has a throttle of its own.
+      Backfill backfill = new Backfill(reader.replica() == null && turns.areTaken() ? turns : null);
+      reads.execute(() -> goOnAside(round, backfill));
       return;
     }
     if (round.keepsUp()) {
@@ -141,11 +144,18 @@ final class FetchInFlight {
    * Off the event loop: whoever reads a log from its beginning must not make the others wait that
    * share the loop.
    */
-  private void goOnAside(FetchRound round) {
+  private void goOnAside(FetchRound round, Backfill backfill) {
+    try (backfill) {
+      answerOrAwait(round, backfill);
+      backfill.readAhead();
+    }
+  }
+
+  private void answerOrAwait(FetchRound round, Backfill backfill) {
     boolean ready;
     try {
       round.readPutOff();
-      ready = isDue(round) && prepare(round);
+      ready = isDue(round) && prepare(round, backfill);
     } catch (RuntimeException bug) {
       fail(round, bug);
       return;
@@ -167,9 +177,9 @@ final class FetchInFlight {
    *
    * @return false if all of it is of no use to such a client, which can wait for more
    */
-  private boolean prepare(FetchRound round) {
+  private boolean prepare(FetchRound round, Backfill backfill) {
     if (!needsConversion(round)) {
-      round.bring(turns);
+      round.bring(backfill);
       return true;
     }
     round.convert(reads);

@@ -3,7 +3,6 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchTarget;
 import io.castellan.server.kafka.log.AbortedTxn;
 import io.castellan.server.kafka.log.LeaderEpochs;
@@ -106,17 +105,13 @@ record FetchReading(
     return slice != null ? slice.sizeInBytes() : records == null ? 0 : records.sizeInBytes();
   }
 
-  /**
-   * The same with its records in memory; an error where they cannot be read.
-   *
-   * @param turns by which they are sent if they come from the disk; null for at once
-   */
-  FetchReading brought(@Nullable BackfillTurns turns) {
+  /** The same with its records in memory; an error where they cannot be read. */
+  FetchReading brought(Backfill backfill) {
     if (slice == null || slice.isAtHand()) {
       return this;
     }
     try {
-      return slice.bring() || turns == null ? this : withRecords(new BackfillRecords(slice, turns));
+      return slice.bring() ? this : withRecords(backfill.take(slice));
     } catch (StorageException e) {
       log.error("read failed partition={}-{}", topic, target.wanted().partition(), e);
       slice.release();

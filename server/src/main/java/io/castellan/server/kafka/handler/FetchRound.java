@@ -7,7 +7,6 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.fetch.FetchScope;
 import io.castellan.server.kafka.fetch.FetchTarget;
 import io.castellan.server.kafka.log.AbortedTxn;
@@ -292,15 +291,9 @@ final class FetchRound {
     return true;
   }
 
-  /**
-   * Brings what was found into memory. May wait for disks, so not on an event loop.
-   *
-   * @param turns by which a consumer gets what comes from the disk. A follower takes none: records
-   *     are not safe until it has them, producers wait for its other partitions, and it has a
-   *     throttle of its own
-   */
-  void bring(BackfillTurns turns) {
-    readings.replaceAll(reading -> reading.brought(replica == null ? turns : null));
+  /** Brings what was found into memory. May wait for disks, so not on an event loop. */
+  void bring(Backfill backfill) {
+    readings.replaceAll(reading -> reading.brought(backfill));
   }
 
   /** Whether some of what was found has just been written. */

@@ -83,6 +83,15 @@ public final class LogSlice {
   }
 
   /**
+   * Brings as many bytes again into memory, those that follow it in its segment; may wait for a
+   * disk.
+   */
+  public void readAhead() throws IOException {
+    int end = position + size;
+    Warmth.readAhead(channel(), end, Math.min(size, segment.sizeInBytes() - end));
+  }
+
+  /**
    * Reads some of its bytes.
    *
    * @param from where they begin in the slice

@@ -164,6 +164,14 @@ final class Warmth {
     }
   }
 
+  /** Brings a piece that nobody has asked for yet, and draws no conclusion; may wait as long. */
+  static void readAhead(FileChannel file, int position, int size) throws IOException {
+    FileChannel nowhere = NOWHERE;
+    if (nowhere != null) {
+      wasThere(file, position, size, nowhere);
+    }
+  }
+
   boolean bring(int position, int size, int fileBytes, Trial trial) throws IOException {
     long end = (long) position + size;
     long far = Math.min(end + BELIEVED_BYTES, fileBytes) - 1;

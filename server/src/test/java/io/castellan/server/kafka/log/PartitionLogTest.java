@@ -173,6 +173,18 @@ class PartitionLogTest {
     }
   }
 
+  @Test
+  void aViewKnowsThatItsLogHasBeenCut() throws Exception {
+    try (TestLog test = TestLog.create(root)) {
+      test.appendValues(1, "kept");
+      LogView before = test.log.view();
+      test.appendValues(1, "cut");
+      assertFalse(before.isCutSince());
+      test.log.truncateTo(1, TestLog.NOW);
+      assertTrue(before.isCutSince());
+    }
+  }
+
   private static boolean findsWithoutWaiting(TestLog test, long offset) {
     LogRead read = test.log.view().read(offset, 1, Isolation.LOG_END, true, false);
     if (read == null) {

@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.schema.RecordsStream;
 import io.castellan.kafka.protocol.schema.Streamable;
-import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.log.LogContents;
 import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.lane.ManualClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.FileRegion;
@@ -30,20 +28,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How records leave that have come from the disk. */
-class BackfillRecordsTest {
+class BackfillTest {
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
-  private final BackfillTurns turns =
-      new BackfillTurns((delayNanos, task) -> loop.add(task), new ManualClock(), 25);
   private final List<Object> parts = new ArrayList<>();
   private final byte[] stored;
   private final FileChannel file;
-  private final BackfillRecords records;
+  private final LogSlice slice;
 
-  BackfillRecordsTest(@TempDir Path root) throws IOException {
-    LogSlice slice = LogContents.slice(root, 300_000);
+  BackfillTest(@TempDir Path root) throws IOException {
+    slice = LogContents.slice(root, 300_000);
     stored = Files.readAllBytes(slice.path());
     file = slice.channel();
-    records = new BackfillRecords(slice, turns);
   }
 
   @AfterEach
@@ -53,25 +48,35 @@ class BackfillRecordsTest {
   }
 
   @Test
-  void inOnePieceWhereNobodyKeepsUp() throws IOException {
-    parts.add(assertInstanceOf(FileRegion.class, records.transfer(stored.length)));
-    assertArrayEquals(stored, sent());
+  void inOnePieceWhereNobodyKeepsUp() {
+    try (Backfill backfill = new Backfill(null)) {
+      Object whole =
+          assertInstanceOf(FileRegion.class, backfill.take(slice).transfer(stored.length));
+      assertEquals(stored.length, ((FileRegion) whole).count());
+      ReferenceCountUtil.release(whole);
+      assertTrue(file.isOpen(), "it is yet to be read ahead in");
+      backfill.readAhead();
+    }
   }
 
   @Test
   void partByPartFromTheirFileWhereSomebodyDoes() throws IOException {
-    turns.onKeptUp();
-    takeAll((RecordsStream) records.transfer(stored.length));
+    takeAll((RecordsStream) byTurns());
     assertTrue(parts.stream().allMatch(FileRegion.class::isInstance));
     assertArrayEquals(stored, sent(), "the parts hold the file, when their stream does no more");
   }
 
   @Test
   void byTurnsTooWhereTheyMustBeEncrypted() throws IOException {
-    turns.onKeptUp();
-    takeAll(((Streamable) records.transfer(stored.length)).stream());
+    takeAll(((Streamable) byTurns()).stream());
     assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
     assertArrayEquals(stored, sent());
+  }
+
+  private Object byTurns() {
+    try (Backfill backfill = new Backfill(loop::add)) {
+      return backfill.take(slice).transfer(stored.length);
+    }
   }
 
   private void takeAll(RecordsStream stream) {

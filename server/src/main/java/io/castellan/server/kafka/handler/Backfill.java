@@ -1,0 +1,62 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.fetch.BackfillTurns;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What of one answer has come from the disk. Owned by the lane that brings it.
+ *
+ * <p>Where it is in nobody's way it is to be fast. A client asks for more when it has done with an
+ * answer, so that disk, network and client would work one after the other: therefore what it will
+ * ask for next is read while this is on its way. Beside readers that keep up it is to be modest: it
+ * leaves by {@linkplain BackfillTurns turns}, and nothing is read ahead. That was tried: a quarter
+ * more speed, and a machine with a quota of processor time was stopped for 10 ms in every 100.
+ */
+final class Backfill implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Backfill.class);
+
+  private final @Nullable Executor turns;
+  private final List<LogSlice> held = new ArrayList<>();
+
+  /**
+   * @param turns by which it is sent; null if it is in nobody's way
+   */
+  Backfill(@Nullable Executor turns) {
+    this.turns = turns;
+  }
+
+  /** The records of a slice that has just been brought from the disk, which take it over. */
+  RecordsPayload take(LogSlice slice) {
+    if (turns != null) {
+      return new BackfillRecords(slice, turns);
+    }
+    held.add(slice.retainedPart(0, slice.sizeInBytes()));
+    return new SliceRecords(slice);
+  }
+
+  /** Waits for the disk to bring what follows each of them. */
+  void readAhead() {
+    for (LogSlice slice : held) {
+      try {
+        slice.readAhead();
+      } catch (IOException | StorageException e) {
+        // Whoever asks for it will be told, and the operator then.
+        log.debug("not read ahead after={} reason={}", slice, e.toString());
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    held.forEach(LogSlice::release);
+  }
+}
