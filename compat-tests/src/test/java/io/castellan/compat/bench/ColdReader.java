@@ -88,14 +88,14 @@ final class ColdReader {
   void run(Consumer<Row> rows) {
     List<Delays> stockRounds = rounds("stock", Bench::stock);
     List<Delays> ourRounds = rounds("ours", Bench::ours);
-    Summary stock = Summary.of(stockRounds.subList(FIRST_APART, ROUNDS));
-    Summary ours = Summary.of(ourRounds.subList(FIRST_APART, ROUNDS));
+    Summary stock = Summary.of(stockRounds.subList(SHARING_ROUNDS, SHARING_ROUNDS + APART_ROUNDS));
+    Summary ours = Summary.of(ourRounds.subList(SHARING_ROUNDS, SHARING_ROUNDS + APART_ROUNDS));
     state(rows, "p99 at a log's end, µs", stock, ours);
     rows.accept(Row.bounded(TIMES, stock.times(), ours.times(), 2));
     rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes)); // what that costs
 
-    stock = Summary.of(stockRounds.subList(WARM_UP_ROUNDS, FIRST_APART));
-    ours = Summary.of(ourRounds.subList(WARM_UP_ROUNDS, FIRST_APART));
+    stock = Summary.of(stockRounds.subList(0, SHARING_ROUNDS));
+    ours = Summary.of(ourRounds.subList(0, SHARING_ROUNDS));
     state(rows, "the same, all sharing all processors", stock, ours);
     rows.accept(Row.stated(TIMES, stock.times(), ours.times()));
     rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes));
@@ -124,6 +124,7 @@ final class ColdReader {
     }
   }
 
+  /** The rounds after the warm-up. */
   private static List<Delays> measure(
       Pair servers, ToolRunner tail, ToolRunner reader, Path directory) {
     long readerPid = reader.pid();
@@ -154,7 +155,7 @@ final class ColdReader {
     List<String> reads = read.join().lines().toList();
     traced.join();
     LongBuffer latencies = load(trace);
-    return IntStream.range(0, ROUNDS)
+    return IntStream.range(WARM_UP_ROUNDS, ROUNDS)
         .mapToObj(round -> delays(latencies, reads.get(round), diskBytes[round], stolenMs[round]))
         .toList();
   }

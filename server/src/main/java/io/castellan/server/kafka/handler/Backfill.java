@@ -3,7 +3,6 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,22 +24,31 @@ final class Backfill implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backfill.class);
 
   private final @Nullable Executor turns;
+  private final boolean readsAhead;
   private final List<LogSlice> held = new ArrayList<>();
 
-  /**
-   * @param turns by which it is sent; null if it is in nobody's way
-   */
-  Backfill(@Nullable Executor turns) {
+  private Backfill(@Nullable Executor turns, boolean readsAhead) {
     this.turns = turns;
+    this.readsAhead = readsAhead;
+  }
+
+  /**
+   * As it suits an event loop at the moment; on that loop.
+   *
+   * @param forFollower who takes no turns: records are not safe until it has them, producers wait
+   *     for its other partitions, and it has a throttle of its own
+   */
+  static Backfill on(BackfillTurns turns, boolean forFollower) {
+    boolean modest = turns.areTaken();
+    return new Backfill(modest && !forFollower ? turns : null, !modest);
   }
 
   /** The records of a slice that has just been brought from the disk, which take it over. */
   RecordsPayload take(LogSlice slice) {
-    if (turns != null) {
-      return new BackfillRecords(slice, turns);
+    if (readsAhead) {
+      held.add(slice.retainedPart(0, slice.sizeInBytes()));
     }
-    held.add(slice.retainedPart(0, slice.sizeInBytes()));
-    return new SliceRecords(slice);
+    return turns == null ? new SliceRecords(slice) : new BackfillRecords(slice, turns);
   }
 
   /** Waits for the disk to bring what follows each of them. */
@@ -48,7 +56,7 @@ final class Backfill implements AutoCloseable {
     for (LogSlice slice : held) {
       try {
         slice.readAhead();
-      } catch (IOException | StorageException e) {
+      } catch (IOException | RuntimeException e) {
         // Whoever asks for it will be told, and the operator then.
         log.debug("not read ahead after={} reason={}", slice, e.toString());
       }

@@ -92,9 +92,7 @@ final class FetchInFlight {
     }
     context.closeHooks().remove(onClosed);
     if (!round.isRead() || !round.isAtHand() || needsConversion(round)) {
-      // A follower takes no turns: records are not safe until it has them, producers wait for its
-      // other partitions, and it has a throttle of its own.
-      Backfill backfill = new Backfill(reader.replica() == null && turns.areTaken() ? turns : null);
+      Backfill backfill = Backfill.on(turns, reader.replica() != null);
       reads.execute(() -> goOnAside(round, backfill));
       return;
     }

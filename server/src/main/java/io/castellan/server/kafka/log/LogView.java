@@ -17,6 +17,12 @@ import org.jspecify.annotations.Nullable;
  * themselves, which are sent from the file.
  */
 public final class LogView {
+  /**
+   * So little of the latest appends is searched without the index, which may have no entry for
+   * them, and all its others on a disk.
+   */
+  private static final int UNINDEXED_BYTES = 8192;
+
   private final Segment[] segments;
   private final int activeBytes;
   private final int lastAppendPosition;
@@ -98,7 +104,10 @@ public final class LogView {
     return truncations;
   }
 
-  /** Whether the log's end has been cut after this view: then its files may hold other records. */
+  /**
+   * Whether the log's end has been cut after this view, so that its files may hold other records. A
+   * log that has moved to another directory may say so too.
+   */
   public boolean isCutSince() {
     return latest.get().truncations != truncations;
   }
@@ -222,15 +231,21 @@ public final class LogView {
 
   /** The position of a batch that is not after the one with an offset. */
   private int searchFrom(int index, long offset) {
-    return isOfLastAppend(index, offset) ? lastAppendPosition : segments[index].positionOf(offset);
+    if (isOfLastAppend(index, offset)) {
+      return lastAppendPosition;
+    }
+    Segment segment = segments[index];
+    int lately = segment.warmth().startOfAppendsWith(offset);
+    return lately != Warmth.UNKNOWN && segment.sizeInBytes() - lately <= UNINDEXED_BYTES
+        ? lately
+        : Math.max(lately, segment.positionOf(offset));
   }
 
   /** The same if index and batches seem to be in memory, else {@link Warmth#UNKNOWN}. */
   private int searchAtHandFrom(int index, long offset) {
     Warmth warmth = segments[index].warmth();
-    int lately = warmth.startOfAppendsWith(offset);
-    if (lately != Warmth.UNKNOWN) {
-      return Math.max(lately, searchFrom(index, offset));
+    if (warmth.startOfAppendsWith(offset) != Warmth.UNKNOWN) {
+      return searchFrom(index, offset);
     }
     if (!warmth.isBeingRead()) {
       return Warmth.UNKNOWN;
@@ -286,7 +301,7 @@ public final class LogView {
     if (active ? limit >= logEndOffset : limit >= segments[index + 1].baseOffset()) {
       return end;
     }
-    BatchCursor cursor = segments[index].find(limit, end);
+    BatchCursor cursor = segments[index].findFrom(searchFrom(index, limit), limit, end);
     return cursor == null ? end : cursor.position();
   }
 

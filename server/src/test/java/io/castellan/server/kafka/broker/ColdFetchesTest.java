@@ -129,6 +129,28 @@ class ColdFetchesTest {
     }
   }
 
+  /** Whoever looks at the file before the reader's lane may do so finds rubbish. */
+  @Test
+  void areNotLookedIntoByTheEventLoop() throws Exception {
+    restart();
+    Path file = dir.resolve("t-0").resolve("00000000000000000000.log");
+    byte[] stored = Files.readAllBytes(file);
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    broker.reads().execute(disk::join);
+    try (WireClient behind = new WireClient(broker.address())) {
+      Files.write(file, new byte[stored.length]);
+      int id = behind.send(ApiKey.FETCH, VERSION, fetch(1, 0, PLENTY, 0));
+      behind.send(ApiKey.PRODUCE, 9, batchFor(1));
+      // Once that batch is there, the event loop has done with the fetch before it.
+      ask(fetch(1, LONG_MS, PLENTY, BATCHES, BATCHES));
+      Files.write(file, stored);
+      disk.complete(null);
+      assertArrayEquals(stored, records(receive(behind, id).get(0)));
+    } finally {
+      disk.complete(null);
+    }
+  }
+
   /** The same connection has kept up a moment ago, so these leave by turns. */
   @Test
   @EnabledOnOs(OS.LINUX)
@@ -154,20 +176,23 @@ class ColdFetchesTest {
   }
 
   private void produce(int partition) throws IOException {
+    Produce.Response done =
+        client.ask(Produce.Response.class, ApiKey.PRODUCE, 9, batchFor(partition));
+    assertEquals(0, done.responses().get(0).partitionResponses().get(0).errorCode());
+  }
+
+  private Produce.Request batchFor(int partition) {
     byte[] value = new byte[VALUE_BYTES];
     random.nextBytes(value);
     ByteBuf batch = Unpooled.buffer();
     new RecordBatchBuilder(batch).append(1, null, value).finish();
     List<Produce.Request.PartitionProduceData> records =
         List.of(new Produce.Request.PartitionProduceData(partition, RecordsPayload.of(batch)));
-    Produce.Request request =
-        new Produce.Request(
-            null,
-            (short) -1,
-            LONG_MS,
-            List.of(new Produce.Request.TopicProduceData("t", Uuid.ZERO, records)));
-    Produce.Response done = client.ask(Produce.Response.class, ApiKey.PRODUCE, 9, request);
-    assertEquals(0, done.responses().get(0).partitionResponses().get(0).errorCode());
+    return new Produce.Request(
+        null,
+        (short) -1,
+        LONG_MS,
+        List.of(new Produce.Request.TopicProduceData("t", Uuid.ZERO, records)));
   }
 
   /** Of as many partitions as there are offsets. */

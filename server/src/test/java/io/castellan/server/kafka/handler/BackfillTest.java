@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.schema.RecordsStream;
 import io.castellan.kafka.protocol.schema.Streamable;
+import io.castellan.server.kafka.fetch.BackfillTurns;
 import io.castellan.server.kafka.log.LogContents;
 import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.lane.ManualClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.FileRegion;
@@ -25,11 +27,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How records leave that have come from the disk. */
 class BackfillTest {
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
+  private final BackfillTurns turns =
+      new BackfillTurns((delayNanos, task) -> loop.add(task), new ManualClock(), 25);
   private final List<Object> parts = new ArrayList<>();
   private final byte[] stored;
   private final FileChannel file;
@@ -48,15 +54,28 @@ class BackfillTest {
   }
 
   @Test
-  void inOnePieceWhereNobodyKeepsUp() {
-    try (Backfill backfill = new Backfill(null)) {
-      Object whole =
-          assertInstanceOf(FileRegion.class, backfill.take(slice).transfer(stored.length));
-      assertEquals(stored.length, ((FileRegion) whole).count());
-      ReferenceCountUtil.release(whole);
-      assertTrue(file.isOpen(), "it is yet to be read ahead in");
+  @EnabledOnOs(OS.LINUX)
+  void inOnePieceWhereNobodyKeepsUpAndWhatFollowsIsReadAhead() throws Exception {
+    int third = stored.length / 3;
+    file.force(false);
+    Process forget =
+        new ProcessBuilder("dd", "if=" + slice.path(), "iflag=nocache", "count=0").start();
+    assertEquals(0, forget.waitFor());
+    try (Backfill backfill = Backfill.on(turns, false)) {
+      assertInstanceOf(FileRegion.class, backfill.take(slice.part(0, third)).transfer(third))
+          .release();
       backfill.readAhead();
+      assertTrue(file.map(FileChannel.MapMode.READ_ONLY, third, third).isLoaded());
     }
+  }
+
+  @Test
+  void inOnePieceToAFollowerWhoeverKeepsUp() throws IOException {
+    turns.onKeptUp();
+    try (Backfill backfill = Backfill.on(turns, true)) {
+      parts.add(assertInstanceOf(FileRegion.class, backfill.take(slice).transfer(stored.length)));
+    }
+    assertArrayEquals(stored, sent());
   }
 
   @Test
@@ -74,7 +93,8 @@ class BackfillTest {
   }
 
   private Object byTurns() {
-    try (Backfill backfill = new Backfill(loop::add)) {
+    turns.onKeptUp();
+    try (Backfill backfill = Backfill.on(turns, false)) {
       return backfill.take(slice).transfer(stored.length);
     }
   }
