@@ -290,7 +290,7 @@ public final class ClusterMember implements AutoCloseable {
 
   /** Says which features the cluster uses. */
   public FeatureAdmin featureAdmin() {
-    return new FeatureAdmin(znodes, lane, format, this::publish);
+    return new FeatureAdmin(znodes, lane, format, this::publish, this::publishPending);
   }
 
   /** The cluster's access rules, which are followed once somebody has asked for that. */

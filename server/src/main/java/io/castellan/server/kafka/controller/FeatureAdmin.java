@@ -23,6 +23,7 @@ public final class FeatureAdmin {
   private final Executor lane;
   private final ZnodeFormat format;
   private final Consumer<ClusterDelta> publish;
+  private final Runnable showPublished;
 
   /** What the brokers that are alive know, one map for each. */
   public interface Survey {
@@ -33,11 +34,20 @@ public final class FeatureAdmin {
     void accept(@Nullable List<Map<String, BrokerZnode.Levels>> brokers);
   }
 
-  FeatureAdmin(Znodes znodes, Executor lane, ZnodeFormat format, Consumer<ClusterDelta> publish) {
+  /**
+   * @param showPublished puts what is published into the image now, and not at the drain's end
+   */
+  FeatureAdmin(
+      Znodes znodes,
+      Executor lane,
+      ZnodeFormat format,
+      Consumer<ClusterDelta> publish,
+      Runnable showPublished) {
     this.znodes = znodes;
     this.lane = lane;
     this.format = format;
     this.publish = publish;
+    this.showPublished = showPublished;
   }
 
   /** Ask what every live broker knows. */
@@ -96,6 +106,7 @@ public final class FeatureAdmin {
                     delta.setFeatures(
                         new FinalizedFeatures(written.get().stat().version(), levels));
                     publish.accept(delta);
+                    showPublished.run(); // who is answered may ask for the features at once
                     done.accept(ErrorCode.NONE);
                   } else {
                     done.accept(
