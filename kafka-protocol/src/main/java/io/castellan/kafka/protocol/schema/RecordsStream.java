@@ -4,8 +4,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are sent part by part, so that no answer is ever in memory as a whole, or holds its
- * event loop for long. Whoever sends it asks for the next part when the one before has left.
+ * Records that are sent part by part, so that an answer need not be in memory as a whole, or so
+ * that others can be served between the parts. Whoever sends it asks for the next part when the one
+ * before has left.
  */
 public interface RecordsStream {
 

@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
 final class Backfill implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backfill.class);
 
+  /** So much is sent in less time than it takes to wait for a turn. */
+  private static final int LITTLE_BYTES = 16 * 1024;
+
   private final @Nullable Executor turns;
   private final boolean readsAhead;
   private final List<LogSlice> held = new ArrayList<>();
@@ -48,7 +51,9 @@ final class Backfill implements AutoCloseable {
     if (readsAhead) {
       held.add(slice.retainedPart(0, slice.sizeInBytes()));
     }
-    return turns == null ? new SliceRecords(slice) : new BackfillRecords(slice, turns);
+    return turns != null && slice.sizeInBytes() > LITTLE_BYTES
+        ? SliceStream.byTurns(slice, turns)
+        : new SliceRecords(slice);
   }
 
   /** Waits for the disk to bring what follows each of them. */

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.handler;
 
+import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.kafka.protocol.schema.RecordsStream;
 import io.castellan.kafka.protocol.schema.Streamable;
 import io.castellan.server.kafka.log.LogSlice;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * encrypted, so that of an answer of many megabytes one part is there; or by turns, so that others
  * are served between the parts; or both. Owned by its connection's event loop.
  */
-final class SliceStream implements RecordsStream, Streamable {
+final class SliceStream implements RecordsPayload, RecordsStream, Streamable {
   private static final Logger log = LoggerFactory.getLogger(SliceStream.class);
 
   /** What is sent from a file in about the time that a small fetch takes. */
@@ -48,6 +49,11 @@ final class SliceStream implements RecordsStream, Streamable {
   /** Regions of the file, each when it has its turn. Takes over the slice. */
   static SliceStream byTurns(LogSlice slice, Executor turns) {
     return new SliceStream(slice, turns, TURN_BYTES, false);
+  }
+
+  @Override
+  public Object transfer(int frameBytes) {
+    return this;
   }
 
   @Override
