@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -29,15 +28,12 @@ import org.jspecify.annotations.Nullable;
  * few microseconds that it takes, and opens them again.
  */
 public final class Segment {
-  /** Instead of the number of holders while the owner closes the files. */
-  private static final int CLOSING_FILES = Integer.MIN_VALUE;
-
   private final long baseOffset;
   private final SegmentIndexes indexes;
   private final AtomicReference<@Nullable AppendFile> file = new AtomicReference<>();
   private final Warmth warmth = new Warmth(System::nanoTime);
   private final AtomicBoolean hasOpenFiles = new AtomicBoolean();
-  private final AtomicInteger holders = new AtomicInteger(1);
+  private final Holders holders = new Holders();
   private final long createdMs;
   private volatile Path path;
   private volatile int size;
@@ -194,21 +190,18 @@ public final class Segment {
    * @return false if it has been closed already
    */
   boolean retain() {
-    while (true) {
-      int count = holders.get();
-      if (count == CLOSING_FILES) {
-        Thread.onSpinWait();
-      } else if (count <= 0) {
-        return false;
-      } else if (holders.compareAndSet(count, count + 1)) {
-        return true;
-      }
-    }
+    return holders.retain();
+  }
+
+  /** The owner lets go, of a segment that readers may still hold. */
+  void disown() {
+    holders.disown();
+    release();
   }
 
   /** Lets go; the last one closes the files. */
   void release() {
-    int left = holders.decrementAndGet();
+    int left = holders.release();
     if (left == 0) {
       closeAll();
       if (hasOpenFiles.get()) {
@@ -241,15 +234,15 @@ public final class Segment {
    */
   boolean closeFiles() {
     AppendFile open = file.get();
-    if ((open != null && !open.isIdle()) || !holders.compareAndSet(1, CLOSING_FILES)) {
-      return false;
+    if ((open != null && !open.isIdle()) || !holders.exclude()) {
+      return holders.isEmpty(); // then its last holder closes them
     }
     try {
       closeAll();
       hasOpenFiles.set(false);
       return true;
     } finally {
-      holders.set(1);
+      holders.admit();
     }
   }
 

@@ -134,7 +134,7 @@ final class SegmentList {
           dueMs,
           () -> {
             segment.deleteFiles();
-            segment.release();
+            segment.disown();
           });
     }
   }
@@ -142,7 +142,7 @@ final class SegmentList {
   /** Lets go of all files. */
   void release() {
     for (Segment segment : segments) {
-      segment.release();
+      segment.disown();
     }
   }
 }

@@ -1,11 +1,13 @@
 package io.castellan.server.kafka.log;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +101,31 @@ class OpenFilesTest {
       assertEquals(0, openFiles.count());
       test.crash();
       assertEquals(expected, test.readAll());
+    }
+  }
+
+  @Test
+  void theLastReaderOfADeletedSegmentKeepsItsFile() throws Exception {
+    try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
+      test.log.countIn(openFiles);
+      test.appendValues(TestLog.NOW, "old".repeat(70));
+      LogSlice slice =
+          requireNonNull(test.log.view().read(0, 1000, Isolation.LOG_END, true).slice());
+      long later = TestLog.NOW + 1_000_000;
+      for (int i = 0; i < 3 * MOST; i++) {
+        test.appendValues(later, "new".repeat(70));
+      }
+      test.log.applyRetention(later);
+      test.deletions.run(Long.MAX_VALUE);
+      assertFalse(Files.exists(slice.path()));
+
+      runLane();
+
+      assertEquals(slice.sizeInBytes(), slice.channel().size());
+      slice.release();
+      test.log.close();
+      assertEquals(0, openFiles.count());
+      test.crash();
     }
   }
 
