@@ -137,7 +137,17 @@ public final class Castellan {
       Files.writeString(ready, Long.toString(ProcessHandle.current().pid()));
     }
     log.info("castellan answers after {} ms", (System.nanoTime() - startNanos) / 1_000_000);
-    new CountDownLatch(1).await(); // until the process ends
+    awaitEnd();
+  }
+
+  /** Never returns: the process ends by a signal. */
+  private static void awaitEnd() throws InterruptedException {
+    CountDownLatch never = new CountDownLatch(1);
+    YoungGeneration young = YoungGeneration.ofSerialCollector();
+    while (young != null && young.adjust()) {
+      boolean unused = never.await(YoungGeneration.INTERVAL_SECONDS, TimeUnit.SECONDS);
+    }
+    never.await();
   }
 
   /**

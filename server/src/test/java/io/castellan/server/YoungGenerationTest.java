@@ -1,0 +1,79 @@
+package io.castellan.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Each case has a JVM of its own, since it is about that JVM's heap. */
+@Timeout(60)
+class YoungGenerationTest {
+  private static final String SERIAL = "-XX:+UseSerialGC";
+
+  @Test
+  void growsWhenItIsCollectedOften() throws Exception {
+    assertEquals("settled larger", outcome(0, 200, SERIAL));
+  }
+
+  @Test
+  void staysSmallInAQuietServer() throws Exception {
+    assertEquals("watching same", outcome(0, 10, SERIAL));
+  }
+
+  @Test
+  void aHeapThatHasGrownByItselfIsLeftAlone() throws Exception {
+    assertEquals("settled same", outcome(60, 600, SERIAL));
+  }
+
+  @Test
+  void whatTheOperatorHasChosenIsLeftAlone() throws Exception {
+    assertEquals("settled same", outcome(0, 200, SERIAL, "-XX:MinHeapFreeRatio=30"));
+    assertEquals("other collector", outcome(0, 200, "-XX:+UseG1GC"));
+  }
+
+  private static String outcome(int keptMib, int garbageMib, String... flags) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-Xms24m", "-Xmx1g", "-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of(flags));
+    command.addAll(List.of(Load.class.getName(), "" + keptMib, "" + garbageMib));
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    try {
+      String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+      assertEquals(0, process.waitFor(), output);
+      return output.substring(output.lastIndexOf('\n') + 1);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  /** Keeps so many MiB alive, throws so many away, and prints what then becomes of its eden. */
+  static final class Load {
+    private static final List<byte[]> KEPT = new ArrayList<>();
+
+    private Load() {}
+
+    public static void main(String[] mib) {
+      YoungGeneration young = YoungGeneration.ofSerialCollector();
+      if (young == null) {
+        System.out.print("other collector");
+        return;
+      }
+      for (int kib = Integer.parseInt(mib[0]) << 10; kib >= 0; kib--) {
+        KEPT.add(new byte[1024]);
+      }
+      for (int kib = Integer.parseInt(mib[1]) << 10; kib > 0; kib--) {
+        KEPT.set(0, new byte[1024]);
+      }
+      long before = YoungGeneration.edenBytes();
+      String state = young.adjust() ? "watching" : "settled";
+      long after = YoungGeneration.edenBytes();
+      System.out.print(
+          state + (after == before ? " same" : after > 2 * before ? " larger" : " " + after));
+    }
+  }
+}
