@@ -18,6 +18,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.concurrent.ScheduledFuture;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -48,6 +49,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * {@code socket.request.max.bytes}.
    */
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
+
+  /**
+   * So many fetches that an append has woken on the same event loop are answered before its
+   * producer: they wait for the records, he only for a receipt. Each delays that by some 20 µs;
+   * where there are more, he goes first.
+   */
+  private static final int MAX_AHEAD = 2;
 
   private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
 
@@ -348,9 +356,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
-    burst.end();
+    int tasksBefore = pendingTasks(ctx);
+    burst.end(); // may append, and wake the fetches that wait for that
     work.end();
-    replies.onReadComplete();
+    int tasks = pendingTasks(ctx);
+    if (tasks > tasksBefore && tasks <= MAX_AHEAD) {
+      replies.onReadCompleteAfterTasks();
+    } else {
+      replies.onReadComplete();
+    }
+  }
+
+  private static int pendingTasks(ChannelHandlerContext ctx) {
+    return ctx.executor() instanceof SingleThreadEventExecutor loop ? loop.pendingTasks() : 0;
   }
 
   @Override

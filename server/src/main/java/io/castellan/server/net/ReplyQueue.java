@@ -114,6 +114,18 @@ public final class ReplyQueue {
   }
 
   /**
+   * The same, but the flush comes after the tasks that wait for the event loop, and after what
+   * those answer on other connections.
+   */
+  public void onReadCompleteAfterTasks() {
+    inReadBurst = false;
+    if (flushNeeded) {
+      Executor loop = channel.eventLoop();
+      loop.execute(() -> loop.execute(this::flush)); // their answers take a hop of their own
+    }
+  }
+
+  /**
    * How many requests wait for an answer that they may still get: none once the connection is about
    * to close. On the event loop.
    */

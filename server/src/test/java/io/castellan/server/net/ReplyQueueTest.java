@@ -44,6 +44,20 @@ class ReplyQueueTest {
   }
 
   @Test
+  void aBurstsAnswersCanLetThoseOfWaitingTasksGoFirst() {
+    List<Object> sentBefore = new ArrayList<>();
+    replies.next().send("receipt");
+    Runnable otherAnswer = () -> sentBefore.addAll(channel.outboundMessages());
+    channel.eventLoop().execute(() -> channel.eventLoop().execute(otherAnswer));
+
+    replies.onReadCompleteAfterTasks();
+    channel.runPendingTasks();
+
+    assertEquals(List.of(), sentBefore);
+    assertEquals("receipt", channel.readOutbound());
+  }
+
+  @Test
   void skipsRequestsThatHaveNoAnswer() {
     Reply silent = replies.next();
     Reply next = replies.next();
