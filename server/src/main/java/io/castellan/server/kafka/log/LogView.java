@@ -289,6 +289,7 @@ public final class LogView {
       // A part of a batch is of no use to anybody (KIP-74).
       size = wholeFirstBatch ? firstBytes : 0;
     }
+    segment.holdOpen();
     return new LogSlice(this, segment, position, size);
   }
 

@@ -290,6 +290,11 @@ public final class Segment {
     return mine;
   }
 
+  /** Opens the file now, for a holder who may read only after it has been deleted. */
+  void holdOpen() {
+    file();
+  }
+
   FileChannel channel() {
     return file().channel();
   }

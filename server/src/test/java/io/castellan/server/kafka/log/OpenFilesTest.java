@@ -107,8 +107,9 @@ class OpenFilesTest {
   @Test
   void theLastReaderOfADeletedSegmentKeepsItsFile() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
-      test.log.countIn(openFiles);
       test.appendValues(TestLog.NOW, "old".repeat(70));
+      assertTrue(test.log.view().segments()[0].closeFiles());
+      test.log.countIn(openFiles);
       LogSlice slice =
           requireNonNull(test.log.view().read(0, 1000, Isolation.LOG_END, true).slice());
       long later = TestLog.NOW + 1_000_000;
