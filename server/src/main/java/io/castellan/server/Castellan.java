@@ -137,15 +137,19 @@ public final class Castellan {
       Files.writeString(ready, Long.toString(ProcessHandle.current().pid()));
     }
     log.info("castellan answers after {} ms", (System.nanoTime() - startNanos) / 1_000_000);
-    awaitEnd();
+    awaitEnd(log);
   }
 
   /** Never returns: the process ends by a signal. */
-  private static void awaitEnd() throws InterruptedException {
+  private static void awaitEnd(Logger log) throws InterruptedException {
     CountDownLatch never = new CountDownLatch(1);
-    YoungGeneration young = YoungGeneration.ofSerialCollector();
-    while (young != null && young.adjust()) {
-      boolean unused = never.await(YoungGeneration.INTERVAL_SECONDS, TimeUnit.SECONDS);
+    try {
+      YoungGeneration young = YoungGeneration.ofSerialCollector();
+      while (young != null && young.adjust()) {
+        boolean unused = never.await(YoungGeneration.INTERVAL_SECONDS, TimeUnit.SECONDS);
+      }
+    } catch (RuntimeException otherJvm) {
+      log.warn("heap left to the JVM, -Xmn sizes it by hand reason={}", otherJvm.toString());
     }
     never.await();
   }

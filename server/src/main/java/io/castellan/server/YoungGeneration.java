@@ -36,6 +36,13 @@ final class YoungGeneration {
   /** Makes an eden of 38 MB. */
   private static final long OLD_BYTES = 96 << 20;
 
+  /**
+   * One may fall short: garbage in the old generation counts as alive, and the JVM drops a
+   * collection that is asked for while native code holds an array.
+   */
+  private static final int ATTEMPTS = 3;
+
+  private static final String OLD = "Tenured Gen";
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
@@ -43,11 +50,12 @@ final class YoungGeneration {
   private static final List<String> SIZES =
       List.of("NewSize", "MaxNewSize", "NewRatio", MIN_FREE, MAX_FREE);
 
-  private static final Set<VMOption.Origin> BY_THE_JVM =
-      Set.of(VMOption.Origin.DEFAULT, VMOption.Origin.ERGONOMIC);
+  private static final Set<VMOption.Origin> NOT_BY_OPTIONS =
+      Set.of(VMOption.Origin.DEFAULT, VMOption.Origin.ERGONOMIC, VMOption.Origin.MANAGEMENT);
 
   private final GarbageCollectorMXBean collector;
   private long collections;
+  private int failures;
 
   private YoungGeneration(GarbageCollectorMXBean collector) {
     this.collector = collector;
@@ -64,39 +72,49 @@ final class YoungGeneration {
   }
 
   /**
-   * Enlarges it if it has been collected too often since the call before.
+   * Enlarges it if it is small and has been collected too often since the call before. That may be
+   * needed again: the JVM's own full collections take the room back step by step.
    *
-   * @return false when that is settled, one way or the other, and no more calls are needed
+   * @return false if it cannot be done, and no more calls are needed
    */
   boolean adjust() {
     long before = collections;
     collections = collector.getCollectionCount();
-    if (collections - before < BUSY_COLLECTIONS) {
+    // A heap that has grown by itself has eden enough, and a full collection of it takes long.
+    if (collections - before < BUSY_COLLECTIONS || isLarge()) {
       return true;
     }
     HotSpotDiagnosticMXBean flags =
         ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    MemoryUsage old = usage("Tenured Gen");
-    // A heap that has grown by itself has eden enough, and a full collection of it takes long.
-    if (old.getCommitted() < OLD_BYTES / 2
-        && SIZES.stream()
-            .allMatch(flag -> BY_THE_JVM.contains(flags.getVMOption(flag).getOrigin()))) {
-      enlarge(flags, 100 - Math.max(1, 100 * old.getUsed() / OLD_BYTES));
+    if (SIZES.stream()
+        .anyMatch(flag -> !NOT_BY_OPTIONS.contains(flags.getVMOption(flag).getOrigin()))) {
+      return false;
     }
-    return false;
+    enlarge(flags);
+    failures = isLarge() ? 0 : failures + 1;
+    return failures < ATTEMPTS;
   }
 
-  private static void enlarge(HotSpotDiagnosticMXBean flags, long freePercent) {
+  private static boolean isLarge() {
+    return usage(OLD).getCommitted() >= OLD_BYTES * 2 / 3;
+  }
+
+  private static void enlarge(HotSpotDiagnosticMXBean flags) {
+    long aliveAtMost = usage(OLD).getUsed() + usage("Survivor Space").getUsed();
+    long freePercent = 100 - Math.max(1, 100 * aliveAtMost / OLD_BYTES);
     String usualMin = flags.getVMOption(MIN_FREE).getValue();
     String usualMax = flags.getVMOption(MAX_FREE).getValue();
     flags.setVMOption(MAX_FREE, "100"); // the JVM refuses a minimum above the maximum
     flags.setVMOption(MIN_FREE, Long.toString(freePercent));
+    long edenBefore = edenBytes();
     long begunNanos = System.nanoTime();
     System.gc();
     long pauseMs = (System.nanoTime() - begunNanos) / 1_000_000;
     flags.setVMOption(MIN_FREE, usualMin);
     flags.setVMOption(MAX_FREE, usualMax);
-    log.info("heap sized for load edenMiB={} pauseMs={}", edenBytes() >> 20, pauseMs);
+    if (edenBytes() > edenBefore) {
+      log.info("heap sized for load edenMiB={} pauseMs={}", edenBytes() >> 20, pauseMs);
+    }
   }
 
   /** How much is allocated between two collections. */

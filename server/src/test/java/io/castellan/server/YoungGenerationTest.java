@@ -16,7 +16,7 @@ class YoungGenerationTest {
 
   @Test
   void growsWhenItIsCollectedOften() throws Exception {
-    assertEquals("settled larger", outcome(0, 200, SERIAL));
+    assertEquals("watching sized", outcome(0, 100, SERIAL));
   }
 
   @Test
@@ -26,13 +26,18 @@ class YoungGenerationTest {
 
   @Test
   void aHeapThatHasGrownByItselfIsLeftAlone() throws Exception {
-    assertEquals("settled same", outcome(60, 600, SERIAL));
+    assertEquals("watching same", outcome(80, 600, SERIAL));
   }
 
   @Test
   void whatTheOperatorHasChosenIsLeftAlone() throws Exception {
-    assertEquals("settled same", outcome(0, 200, SERIAL, "-XX:MinHeapFreeRatio=30"));
-    assertEquals("other collector", outcome(0, 200, "-XX:+UseG1GC"));
+    assertEquals("ended same", outcome(0, 100, SERIAL, "-XX:MinHeapFreeRatio=30"));
+    assertEquals("other collector", outcome(0, 100, "-XX:+UseG1GC"));
+  }
+
+  @Test
+  void isGivenUpWhereItHasNoEffect() throws Exception {
+    assertEquals("ended same", outcome(0, 100, SERIAL, "-XX:+DisableExplicitGC"));
   }
 
   private static String outcome(int keptMib, int garbageMib, String... flags) throws Exception {
@@ -51,7 +56,7 @@ class YoungGenerationTest {
     }
   }
 
-  /** Keeps so many MiB alive, throws so many away, and prints what then becomes of its eden. */
+  /** Keeps so many MiB alive, throws so many away in each interval, and tells of its eden. */
   static final class Load {
     private static final List<byte[]> KEPT = new ArrayList<>();
 
@@ -66,14 +71,20 @@ class YoungGenerationTest {
       for (int kib = Integer.parseInt(mib[0]) << 10; kib >= 0; kib--) {
         KEPT.add(new byte[1024]);
       }
-      for (int kib = Integer.parseInt(mib[1]) << 10; kib > 0; kib--) {
-        KEPT.set(0, new byte[1024]);
+      boolean changed = false;
+      boolean watching = true;
+      for (int interval = 0; watching && interval < 4; interval++) {
+        for (int kib = Integer.parseInt(mib[1]) << 10; kib > 0; kib--) {
+          KEPT.set(0, new byte[1024]);
+        }
+        long before = YoungGeneration.edenBytes();
+        watching = young.adjust();
+        changed |= YoungGeneration.edenBytes() != before;
       }
-      long before = YoungGeneration.edenBytes();
-      String state = young.adjust() ? "watching" : "settled";
       long after = YoungGeneration.edenBytes();
-      System.out.print(
-          state + (after == before ? " same" : after > 2 * before ? " larger" : " " + after));
+      boolean sized = after >= 25 << 20 && after <= 60 << 20;
+      System.out.print(watching ? "watching " : "ended ");
+      System.out.print(!changed ? "same" : sized ? "sized" : after + " bytes");
     }
   }
 }

@@ -52,8 +52,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   /**
    * So many fetches that an append has woken on the same event loop are answered before its
-   * producer: they wait for the records, he only for a receipt. Each delays that by some 20 µs;
-   * where there are more, he goes first.
+   * producer: they wait for the records, he only for a receipt. That then leaves at the end of the
+   * loop's round, some 20 µs later for each of them. Where more tasks wait, he goes first.
    */
   private static final int MAX_AHEAD = 2;
 
