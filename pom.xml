@@ -46,6 +46,7 @@
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>6.0.1</junit.version>
     <archunit.version>1.4.1</archunit.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.12</nullaway.version>
     <!-- The stock artifacts that tests compare with. 3.9.2 still has the versions that 4.0 dropped; 4.4.0 has the newest. -->
@@ -183,6 +184,23 @@
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
         <scope>test</scope>
+      </dependency>
+      <!-- Compares the public API with the last release. -->
+      <dependency>
+        <groupId>com.github.siom79.japicmp</groupId>
+        <artifactId>japicmp</artifactId>
+        <version>${japicmp.version}</version>
+        <scope>test</scope>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.glassfish.jaxb</groupId>
+            <artifactId>jaxb-runtime</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <!-- Stock codecs and schemas, to compare ours with. -->
       <dependency>
