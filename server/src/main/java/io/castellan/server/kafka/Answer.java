@@ -25,4 +25,11 @@ public interface Answer<R extends Record> {
    * @param why for the log line
    */
   void close(String why);
+
+  /**
+   * Rejects the request because its response would exceed {@link RequestLimits#maxResponseBytes}.
+   */
+  default void tooLarge() {
+    close(RequestLimits.get().responseTooLarge());
+  }
 }

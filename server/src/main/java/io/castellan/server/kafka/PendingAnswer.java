@@ -1,6 +1,8 @@
 package io.castellan.server.kafka;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.LimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.QuotaKey;
 import io.castellan.server.metrics.SharedSummary;
@@ -64,14 +66,10 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
     int throttleMs = context.throttleMs();
     OutboundFrame frame;
     try {
-      frame =
-          OutboundFrame.response(
-              allocator,
-              context.api(),
-              context.version(),
-              context.header().correlationId(),
-              codec,
-              throttleMs == 0 ? response : ToldThrottle.in(response, throttleMs));
+      frame = encode(throttleMs == 0 ? response : ToldThrottle.in(response, throttleMs));
+    } catch (RequestRejectedException e) {
+      reject(e);
+      return;
     } catch (RuntimeException | OutOfMemoryError cannotBeWritten) {
       // Too little direct memory for this answer costs one connection, not the lane that gave it.
       log.error(
@@ -82,6 +80,46 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
     if (!complete(() -> way.accept(frame))) {
       frame.release();
     }
+  }
+
+  /** A response that turns out to be large is encoded again, into memory that is accounted for. */
+  private OutboundFrame encode(R response) throws RequestRejectedException {
+    ApiKey api = context.api();
+    if (api == ApiKey.FETCH
+        || api == ApiKey.SHARE_FETCH
+        || api == ApiKey.PRODUCE
+        || RequestLimits.isControlPlane(api)) {
+      // These report what has been done or hold records, and are linear in their requests.
+      return encode(response, allocator, Integer.MAX_VALUE);
+    }
+    RequestLimits limits = RequestLimits.get();
+    try {
+      return encode(
+          response, allocator, Math.min(LargeMessages.THRESHOLD_BYTES, limits.maxResponseBytes()));
+    } catch (LimitExceededException large) {
+      return LargeMessages.OF_PROCESS.encode(
+          (buffers, maxBytes) -> encode(response, buffers, maxBytes), limits);
+    }
+  }
+
+  private OutboundFrame encode(R response, ByteBufAllocator buffers, int maxBytes) {
+    return OutboundFrame.response(
+        buffers,
+        context.api(),
+        context.version(),
+        context.header().correlationId(),
+        codec,
+        response,
+        maxBytes);
+  }
+
+  @Override
+  public void tooLarge() {
+    reject(new RequestRejectedException(RequestLimits.get().responseTooLarge(), false));
+  }
+
+  private void reject(RequestRejectedException why) {
+    complete(() -> Rejections.reject(context, why, codec, allocator, reply));
   }
 
   @Override

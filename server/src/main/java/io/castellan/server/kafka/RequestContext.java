@@ -2,6 +2,9 @@ package io.castellan.server.kafka;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.WireReader;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourceType;
@@ -33,6 +36,11 @@ public final class RequestContext {
   private final @Nullable RequestBudget budget;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
+
+  /** An estimate of the heap that the decoded request takes. Set before a handler sees it. */
+  private long decodedBytes;
+
+  private boolean heldAsLarge;
 
   /** The limit that makes the client wait; of no meaning while none does. */
   private volatile QuotaKey heldBy = QuotaKey.REQUEST_PERCENTAGE;
@@ -84,6 +92,38 @@ public final class RequestContext {
         new ReadBurst(),
         Unpooled.EMPTY_BUFFER,
         null);
+  }
+
+  /**
+   * Decodes the frame within the {@link RequestLimits}. On the event loop, once.
+   *
+   * @throws RequestRejectedException if the request exceeds one
+   */
+  <Q extends Record> Q decode(Codec<Q> codec) throws RequestRejectedException {
+    RequestLimits limits = RequestLimits.get();
+    WireReader reader = new WireReader(frame, limits.forApi(api()));
+    Q request;
+    try {
+      request = codec.read(reader);
+    } catch (LimitExceededException e) {
+      throw new RequestRejectedException(RequestLimits.describe(e), false);
+    }
+    decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + reader.copiedBytes();
+    if (decodedBytes > LargeMessages.THRESHOLD_BYTES && isHeldUntilAnswered(api())) {
+      LargeMessages.OF_PROCESS.holdRequest(decodedBytes, limits);
+      heldAsLarge = true;
+    }
+    return request;
+  }
+
+  /** A fetch that waits keeps only its distinct, existing partitions. */
+  private static boolean isHeldUntilAnswered(ApiKey api) {
+    return api != ApiKey.FETCH && !RequestLimits.isControlPlane(api);
+  }
+
+  /** The memory that the request stands for in its connection's backlog, once it is decoded. */
+  int weightBytes() {
+    return (int) Math.min(Math.max(frameBytes, decodedBytes), Integer.MAX_VALUE);
   }
 
   /** The API that is called. */
@@ -245,6 +285,9 @@ public final class RequestContext {
       frame.release();
       if (budget != null) {
         budget.release(frameBytes);
+      }
+      if (heldAsLarge) {
+        LargeMessages.OF_PROCESS.releaseRequest(decodedBytes);
       }
     }
   }

@@ -32,8 +32,7 @@ final class CompiledParts {
 
   /** As {@link #readList}, for the replicas and partitions that large answers are full of. */
   static @Nullable List<Object> readInts(boolean compact, WireReader in) {
-    int count =
-        compact ? in.readCompactArrayLength(Integer.BYTES) : in.readArrayLength(Integer.BYTES);
+    int count = in.readIntArrayLength(compact);
     if (count <= 0) {
       return count == 0 ? List.of() : null;
     }
@@ -97,6 +96,7 @@ final class CompiledParts {
     for (int i = 0; i < count; i++) {
       Object value = Objects.requireNonNull(Objects.requireNonNull(values).get(i));
       element.invokeExact(value, out);
+      out.checkSize();
     }
   }
 

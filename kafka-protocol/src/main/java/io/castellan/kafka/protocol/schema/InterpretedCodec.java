@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,7 +137,10 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
   private static @Nullable List<Object> readArray(
       FieldType element, boolean compact, WireReader in) {
     int least = element.leastBytes(compact);
-    int count = compact ? in.readCompactArrayLength(least) : in.readArrayLength(least);
+    int count =
+        element == FieldType.Scalar.INT32
+            ? in.readIntArrayLength(compact)
+            : compact ? in.readCompactArrayLength(least) : in.readArrayLength(least);
     if (count < 0) {
       return null;
     }
@@ -280,6 +284,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     } else if (values != null) {
       for (Object value : values) {
         writeValue(element, false, compact, Objects.requireNonNull(value), out);
+        out.checkSize();
       }
     }
   }

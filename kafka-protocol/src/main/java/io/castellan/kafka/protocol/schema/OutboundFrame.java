@@ -49,10 +49,28 @@ public final class OutboundFrame {
       int correlationId,
       Codec<T> codec,
       T body) {
+    return response(allocator, apiKey, version, correlationId, codec, body, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Writes a response of limited size.
+   *
+   * @param maxBytes how large it may be, not counting records and shared buffers; checked after
+   *     each element of an array
+   * @throws LimitExceededException when it is larger; then its records still belong to the caller
+   */
+  public static <T extends Record> OutboundFrame response(
+      ByteBufAllocator allocator,
+      ApiKey apiKey,
+      short version,
+      int correlationId,
+      Codec<T> codec,
+      T body,
+      int maxBytes) {
     ByteBuf buffer = allocator.buffer(codec.expectedBytes()).writeInt(0);
     try {
       new ResponseHeader(correlationId).write(buffer, apiKey.responseHeaderVersion(version));
-      return finish(buffer, codec, body);
+      return finish(buffer, codec, body, maxBytes);
     } catch (RuntimeException | Error e) {
       buffer.release();
       throw e;
@@ -71,7 +89,7 @@ public final class OutboundFrame {
     ByteBuf buffer = allocator.buffer(codec.expectedBytes()).writeInt(0);
     try {
       header.write(buffer);
-      return finish(buffer, codec, body);
+      return finish(buffer, codec, body, Integer.MAX_VALUE);
     } catch (RuntimeException | Error e) {
       buffer.release();
       throw e;
@@ -85,8 +103,9 @@ public final class OutboundFrame {
     return new OutboundFrame(buffer, List.of(), buffer.readableBytes());
   }
 
-  private static <T extends Record> OutboundFrame finish(ByteBuf buffer, Codec<T> codec, T body) {
-    WireWriter writer = new WireWriter(buffer, true);
+  private static <T extends Record> OutboundFrame finish(
+      ByteBuf buffer, Codec<T> codec, T body, int maxBytes) {
+    WireWriter writer = new WireWriter(buffer, true, maxBytes);
     codec.write(body, writer);
     long size = buffer.readableBytes();
     for (Inset inset : writer.insets()) {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nothing is allocated on the word of the sender: a length is first compared with the bytes that
  * remain, a count also with {@link #MAX_ELEMENTS} over all arrays of the message. So what a frame
- * of n bytes makes us allocate is at most a small multiple of n.
+ * of n bytes makes us allocate is at most a small multiple of n. A server bounds it further with
+ * {@link ReadLimits}.
  */
 public final class WireReader {
 
@@ -28,11 +29,30 @@ public final class WireReader {
   private static final int LONGEST_SAFE_TEXT = Short.MAX_VALUE / 3;
 
   private final ByteBuf in;
+  private final ReadLimits limits;
   private int elementsLeft = MAX_ELEMENTS;
+  private int entries;
+  private int copiedBytes;
 
   /** Reads from the buffer's reader index on; the buffer stays the caller's. */
   public WireReader(ByteBuf in) {
+    this(in, ReadLimits.NONE);
+  }
+
+  /** Reads within limits; see {@link #WireReader(ByteBuf)}. */
+  public WireReader(ByteBuf in, ReadLimits limits) {
     this.in = in;
+    this.limits = limits;
+  }
+
+  /** How many entries have been counted against {@link ReadLimits#maxEntries}. */
+  public int entries() {
+    return entries;
+  }
+
+  /** How many bytes have been counted against {@link ReadLimits#maxCopiedBytes}. */
+  public int copiedBytes() {
+    return copiedBytes;
   }
 
   /** The number of bytes that have not been read. */
@@ -48,6 +68,8 @@ public final class WireReader {
   void rewind(int position) {
     in.readerIndex(position);
     elementsLeft = MAX_ELEMENTS;
+    entries = 0;
+    copiedBytes = 0;
   }
 
   public boolean readBoolean() {
@@ -154,7 +176,7 @@ public final class WireReader {
    * @return the count, or -1 for null
    */
   public int readArrayLength(int leastElementBytes) {
-    return count(readInt(), leastElementBytes);
+    return count(readInt(), leastElementBytes, true);
   }
 
   /**
@@ -164,11 +186,17 @@ public final class WireReader {
    * @return the count, or -1 for null
    */
   public int readCompactArrayLength(int leastElementBytes) {
-    return count(compactLength(), leastElementBytes);
+    return count(compactLength(), leastElementBytes, true);
+  }
+
+  /** Reads the count of an array of int32; -1 for null. */
+  int readIntArrayLength(boolean compact) {
+    return count(compact ? compactLength() : readInt(), Integer.BYTES, limits.countsIntegers());
   }
 
   /** Reads the size of a tagged field, which must lie within what remains. */
   public int readTagSize() {
+    addEntries(1);
     return checked(readUnsignedVarint(), in.readableBytes());
   }
 
@@ -191,6 +219,7 @@ public final class WireReader {
       return isAbsent(length) ? null : "";
     }
     checked(length, Math.min(in.readableBytes(), Short.MAX_VALUE));
+    addCopiedBytes(length);
     String text = in.toString(in.readerIndex(), length, StandardCharsets.UTF_8);
     if (length > LONGEST_SAFE_TEXT && ByteBufUtil.utf8Bytes(text) > Short.MAX_VALUE) {
       // A byte that is no UTF-8 became U+FFFD, of three bytes: what was read could not be written.
@@ -205,6 +234,7 @@ public final class WireReader {
       return null;
     }
     checked(length, in.readableBytes());
+    addCopiedBytes(length);
     byte[] bytes = ByteBufUtil.getBytes(in, in.readerIndex(), length);
     in.skipBytes(length);
     return Bytes.wrap(bytes);
@@ -217,13 +247,32 @@ public final class WireReader {
     return new BufferedRecords(in.readSlice(checked(length, in.readableBytes())));
   }
 
-  private int count(int length, int leastElementBytes) {
+  private int count(int length, int leastElementBytes, boolean areEntries) {
     if (isAbsent(length)) {
       return -1;
     }
-    checked(length, Math.min(in.readableBytes() / leastElementBytes, elementsLeft));
+    int fitting = in.readableBytes() / leastElementBytes;
+    if (areEntries && length <= fitting) {
+      addEntries(length);
+    }
+    checked(length, Math.min(fitting, elementsLeft));
     elementsLeft -= length;
     return length;
+  }
+
+  private void addEntries(int count) {
+    if (count > limits.maxEntries() - entries) {
+      throw new LimitExceededException(LimitExceededException.Limit.ENTRIES, limits.maxEntries());
+    }
+    entries += count;
+  }
+
+  private void addCopiedBytes(int count) {
+    if (count > limits.maxCopiedBytes() - copiedBytes) {
+      throw new LimitExceededException(
+          LimitExceededException.Limit.COPIED_BYTES, limits.maxCopiedBytes());
+    }
+    copiedBytes += count;
   }
 
   private static boolean isAbsent(int length) {

@@ -20,22 +20,46 @@ public final class WireWriter {
   /** What is shorter is copied: a part of its own in a frame costs more. */
   private static final int LEAST_SHARED_BYTES = 4096;
 
+  /** From this size on Netty grows a buffer in equal steps, which takes quadratic time. */
+  private static final int GROWTH_STEP_BYTES = 4 << 20;
+
   private final ByteBuf out;
   private final boolean framed;
+  private final int maxBytes;
   private final List<OutboundFrame.Inset> insets = new ArrayList<>(0);
   private int openTags;
 
   /** Appends to a buffer, which stays the caller's. */
   public WireWriter(ByteBuf out) {
-    this(out, false);
+    this(out, false, Integer.MAX_VALUE);
   }
 
   /**
    * @param framed whether a frame is made of the buffer and what goes between its bytes
+   * @param maxBytes see {@link #checkSize}
    */
-  WireWriter(ByteBuf out, boolean framed) {
+  WireWriter(ByteBuf out, boolean framed, int maxBytes) {
     this.out = out;
     this.framed = framed;
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * Called after each element of an array, so that writing stops soon after the limit.
+   *
+   * @throws LimitExceededException when the buffer holds more than the limit
+   */
+  void checkSize() {
+    int size = out.writerIndex();
+    if (size > maxBytes) {
+      throw new LimitExceededException(LimitExceededException.Limit.WRITTEN_BYTES, maxBytes);
+    }
+    if (size > GROWTH_STEP_BYTES
+        && framed
+        && out.writableBytes() < GROWTH_STEP_BYTES / 4
+        && out.capacity() < Math.min(maxBytes, out.maxCapacity())) {
+      out.capacity((int) Math.min(size + size / 2L, Math.min(maxBytes, out.maxCapacity())));
+    }
   }
 
   /** The buffer behind it, without the records. */

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.ApiTable;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.admin.AutoCreation;
 import io.castellan.server.kafka.controller.ClusterMember;
 
@@ -18,6 +19,8 @@ public final class ClusterApis {
    */
   public static void serve(
       ApiTable table, ClusterMember member, BrokerConfig config, ListenerTrial trial) {
+    RequestLimits unused =
+        RequestLimits.get(); // an invalid property fails the start, not a request
     AutoCreation autoCreation = new AutoCreation(member, config);
     table.serve(
         new MetadataHandler(member::image, autoCreation, config.topicCreation().autoCreate()));

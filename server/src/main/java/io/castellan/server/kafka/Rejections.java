@@ -1,0 +1,91 @@
+package io.castellan.server.kafka;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.FieldSchema;
+import io.castellan.kafka.protocol.schema.FieldType;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.net.Reply;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects a request that exceeds a limit: with {@code INVALID_REQUEST} where the response has an
+ * error code for the whole request, else by closing the connection. A request that may succeed
+ * later also closes it, since that is what every client retries after. Any thread.
+ */
+final class Rejections {
+  private static final Logger log = LoggerFactory.getLogger(Rejections.class);
+
+  private Rejections() {}
+
+  /**
+   * Logs the rejection and completes the reply.
+   *
+   * @return whether the connection is closed
+   */
+  static <R extends Record> boolean reject(
+      RequestContext context,
+      RequestRejectedException why,
+      Codec<R> codec,
+      ByteBufAllocator allocator,
+      Reply reply) {
+    R response =
+        why.isRetriable() || !context.authentication().isComplete()
+            ? null
+            : errorResponse(codec, why.getMessage());
+    log.warn(
+        "Rejected a request{}: {} request=[{}]",
+        response == null ? " and closed its connection" : "",
+        why.getMessage(),
+        context);
+    if (response == null) {
+      reply.close();
+      return true;
+    }
+    reply.send(
+        OutboundFrame.response(
+            allocator,
+            context.api(),
+            context.version(),
+            context.header().correlationId(),
+            codec,
+            response));
+    return false;
+  }
+
+  /** A response with the error and defaults otherwise; null if it has no top-level error code. */
+  @SuppressWarnings("unchecked") // the schema of a codec describes the codec's own type
+  static <R extends Record> @Nullable R errorResponse(Codec<R> codec, @Nullable String message) {
+    List<FieldSchema> fields = codec.schema().fields();
+    if (fields.stream().noneMatch(field -> field.present() && field.name().equals("errorCode"))) {
+      return null;
+    }
+    Class<?>[] types = new Class<?>[fields.size()];
+    @Nullable Object[] values = new @Nullable Object[fields.size()];
+    for (FieldSchema field : fields) {
+      types[field.index()] = field.accessor().getReturnType();
+      values[field.index()] =
+          switch (field.present() ? field.name() : "") {
+            case "errorCode" -> ErrorCode.INVALID_REQUEST.code();
+            case "errorMessage" -> message;
+            default -> defaultOf(field);
+          };
+    }
+    try {
+      return (R) codec.schema().type().getDeclaredConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(codec.schema() + ": cannot be constructed", e);
+    }
+  }
+
+  /** A string may default to null although its older versions cannot carry null. */
+  private static @Nullable Object defaultOf(FieldSchema field) {
+    boolean needsText =
+        field.present() && !field.nullable() && field.type() == FieldType.Scalar.STRING;
+    return needsText && field.defaultValue() == null ? "" : field.defaultValue();
+  }
+}
