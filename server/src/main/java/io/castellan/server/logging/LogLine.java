@@ -30,7 +30,10 @@ final class LogLine extends LayoutBase<ILoggingEvent> {
         .append(event.getThreadName())
         .append("] ");
     String logger = event.getLoggerName();
-    line.append(logger, logger.lastIndexOf('.') + 1, logger.length());
+    // Class names are shortened; a name such as kafka.authorizer.logger is only useful in full.
+    int last = logger.lastIndexOf('.') + 1;
+    boolean isClass = last < logger.length() && Character.isUpperCase(logger.charAt(last));
+    line.append(logger, isClass ? last : 0, logger.length());
     line.append(" - ").append(event.getFormattedMessage()).append(System.lineSeparator());
     IThrowableProxy thrown = event.getThrowableProxy();
     if (thrown != null) {

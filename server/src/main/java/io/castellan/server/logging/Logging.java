@@ -14,6 +14,9 @@ import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.FileSize;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sets logback up: INFO and above, to a file or to the console, or to both.
@@ -21,17 +24,22 @@ import java.nio.charset.StandardCharsets;
  * <p>System properties: {@code castellan.log.file}, the file to write, rolled at 100 MiB with ten
  * older ones kept (console when unset, or not to be written); {@code castellan.log.console=true},
  * to write there beside the file; {@code castellan.log.level}, the level of all loggers; {@code
- * logback.configurationFile}, to use that instead.
+ * logback.configurationFile}, to use that instead; {@code castellan.log.burst}, how many lines of
+ * one log statement are written before it is rate-limited (0 for no limit). Escaping and the rate
+ * limit apply with any configuration.
  */
 public final class Logging extends ContextAwareBase implements Configurator {
   private static final long ROLL_BYTES = 100L << 20;
   private static final int KEPT_FILES = 10;
+  private static final int DEFAULT_BURST = 100;
+  private static final int SUPPRESSED_REPORT_SECONDS = 5;
 
   /** Made by the service loader. */
   public Logging() {}
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
+    LogGuard.install(context, rateLimiter(context));
     if (System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
@@ -48,6 +56,22 @@ public final class Logging extends ContextAwareBase implements Configurator {
       root.addAppender(started(context, "console", new ConsoleAppender<>()));
     }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  private static @Nullable LogRateLimiter rateLimiter(LoggerContext context) {
+    int burst = Integer.getInteger("castellan.log.burst", DEFAULT_BURST);
+    if (burst <= 0) {
+      return null;
+    }
+    return new LogRateLimiter(
+        burst,
+        System::nanoTime,
+        report -> {
+          Future<?> unused =
+              context
+                  .getScheduledExecutorService()
+                  .schedule(report, SUPPRESSED_REPORT_SECONDS, TimeUnit.SECONDS);
+        });
   }
 
   private static OutputStreamAppender<ILoggingEvent> started(
