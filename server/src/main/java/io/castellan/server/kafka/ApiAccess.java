@@ -20,7 +20,7 @@ final class ApiAccess {
   static @Nullable String objection(Authorizer authorizer, ConnectionIdentity who, ApiKey api) {
     return !isForBrokers(api)
             || authorizer.allows(
-                who, Operation.CLUSTER_ACTION, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
+                who, api, Operation.CLUSTER_ACTION, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         ? null
         : api + " by " + who.principal() + ", who is not allowed ClusterAction";
   }

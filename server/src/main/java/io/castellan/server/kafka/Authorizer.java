@@ -1,5 +1,6 @@
 package io.castellan.server.kafka;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourceType;
 
@@ -36,6 +37,12 @@ public interface Authorizer {
 
   /** Whether somebody may do something to a resource. */
   boolean allows(ConnectionIdentity who, Operation operation, ResourceType type, String name);
+
+  /** Whether a client may do something to a resource; a denial is logged with the request's API. */
+  default boolean allows(
+      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
+    return grants(who, operation, type, name);
+  }
 
   /**
    * The same without a word in the log: for lists of what somebody may see or do, of which the rest

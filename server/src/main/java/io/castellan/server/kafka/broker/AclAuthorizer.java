@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.kafka.Authorizer;
 import io.castellan.server.kafka.ConnectionIdentity;
@@ -11,11 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides by the cluster's access rules, as stock's AclAuthorizer: super users may do everything,
- * and who is denied something is in the log. For any thread.
+ * Authorizes requests by the cluster's ACLs, as Apache Kafka's AclAuthorizer does. Super users may
+ * do everything. Denials are logged at INFO and permitted operations at DEBUG. Thread-safe.
  */
 final class AclAuthorizer implements Authorizer {
-  private static final Logger log = LoggerFactory.getLogger(AclAuthorizer.class);
+  private static final Logger log = LoggerFactory.getLogger("kafka.authorizer.logger");
+
+  // Apache Kafka's wording, which existing log parsers and alerts match.
+  private static final String DETAILS =
+      " Operation = {} from host = {} on resource = {}:LITERAL:{} for request = {}"
+          + " with resourceRefCount = 1";
+  private static final String DENIED = "Principal = {} is Denied" + DETAILS;
+  private static final String ALLOWED = "Principal = {} is Allowed" + DETAILS;
 
   private final AuthorizerSettings settings;
   private volatile Supplier<AclTable> rules = () -> AclTable.EMPTY;
@@ -37,15 +45,31 @@ final class AclAuthorizer implements Authorizer {
   @Override
   public boolean allows(
       ConnectionIdentity who, Operation operation, ResourceType type, String name) {
+    return grants(who, operation, type, name);
+  }
+
+  @Override
+  public boolean allows(
+      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
     boolean allowed = grants(who, operation, type, name);
     if (!allowed) {
       log.info(
-          "denied principal={} host={} operation={} resource={}:{}",
+          DENIED,
           who.principal(),
-          who.host(),
           operation.text(),
+          who.host(),
           type.text(),
-          name);
+          name,
+          api.displayName());
+    } else if (log.isDebugEnabled()) {
+      log.debug(
+          ALLOWED,
+          who.principal(),
+          operation.text(),
+          who.host(),
+          type.text(),
+          name,
+          api.displayName());
     }
     return allowed;
   }
