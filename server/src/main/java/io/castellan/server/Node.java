@@ -1,5 +1,6 @@
 package io.castellan.server;
 
+import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
@@ -10,17 +11,22 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.ChannelSecurity;
 import io.castellan.server.net.Transport;
+import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.tls.Tls;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkServers;
+import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +72,7 @@ public final class Node implements AutoCloseable {
       throws Exception {
     Node node = new Node();
     try {
+      prepareNativeLibraries(zooKeeper, broker);
       if (zooKeeper != null) {
         node.startZooKeeper(zooKeeper);
       }
@@ -79,6 +86,33 @@ public final class Node implements AutoCloseable {
     } catch (Exception e) {
       node.close();
       throw e;
+    }
+  }
+
+  /** Where the temporary directory is unusable, the data directories are likely to be writable. */
+  private static void prepareNativeLibraries(
+      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+    List<Path> fallbacks = new ArrayList<>();
+    if (zooKeeper != null) {
+      fallbacks.add(zooKeeper.disk().dataDir());
+    }
+    if (broker != null) {
+      fallbacks.addAll(broker.logs().dirs());
+      Compression.setLibraryLoader(Node::loadLibrary);
+    }
+    Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
+    NativeLibraries.fallBackTo(fallbacks);
+    if (!"nio".equals(System.getProperty("castellan.transport"))
+        && System.getProperty("os.name", "").equals("Linux")) {
+      NativeLibraries.loadNetty(Epoll::isAvailable);
+    }
+  }
+
+  private static void loadLibrary(Compression codec) {
+    if (codec == Compression.SNAPPY) {
+      NativeLibraries.requireSnappy();
+    } else {
+      NativeLibraries.requireZstd();
     }
   }
 

@@ -2,7 +2,9 @@ package io.castellan.server.storage;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Whoever owns the directory decides: a log directory of a broker goes offline, a server without
  * its log stops.
  */
-public final class StorageException extends RuntimeException {
+public class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final transient @Nullable Path path;
@@ -26,6 +28,11 @@ public final class StorageException extends RuntimeException {
     this.full = full;
   }
 
+  /** For subclasses: a failure that is not transient. */
+  protected StorageException(String message, @Nullable Path path, @Nullable Throwable cause) {
+    this(message, path, cause, false);
+  }
+
   /**
    * An operation has failed.
    *
@@ -36,7 +43,7 @@ public final class StorageException extends RuntimeException {
         "cannot " + action + " " + path + ": " + reason(cause),
         path,
         cause,
-        isForWantOfSpace(cause));
+        isForWantOfSpace(cause) || isForWantOfDescriptors(cause));
   }
 
   /**
@@ -71,12 +78,42 @@ public final class StorageException extends RuntimeException {
   }
 
   /**
-   * Returns whether nothing is broken, but the disk, or the owner's share of it, is full. What was
-   * on the disk before can still be trusted. A {@code force} that failed is never that: what was
-   * written before it may be gone.
+   * Returns whether nothing is broken, but a resource is exhausted: disk space, the disk quota, or
+   * {@linkplain #isOutOfDescriptors file descriptors}. What was on the disk before can still be
+   * trusted, and the operation can be retried. A failed fsync never counts: what was written before
+   * it may be gone.
    */
   public boolean isFull() {
     return full;
+  }
+
+  /** Returns whether a file could not be opened because of EMFILE or ENFILE. */
+  public boolean isOutOfDescriptors() {
+    return full && getCause() != null && !isForWantOfSpace(getCause());
+  }
+
+  /** Returns whether a file or directory does not exist, which says nothing about the disk. */
+  public boolean isMissing() {
+    return getCause() instanceof NoSuchFileException;
+  }
+
+  /**
+   * The system's error texts are translated. In another language, the sign is that opening an
+   * unrelated file fails for the same reason.
+   */
+  private static boolean isForWantOfDescriptors(IOException cause) {
+    if (String.valueOf(cause.getMessage()).contains("Too many open files")) {
+      return true;
+    }
+    if (cause.getClass() != java.nio.file.FileSystemException.class) {
+      return false;
+    }
+    try {
+      FileChannel.open(Path.of("/dev/null")).close();
+      return false;
+    } catch (IOException again) {
+      return reason(again).equals(reason(cause));
+    }
   }
 
   /** The JDK has no class of exception for ENOSPC and EDQUOT, only their texts. */
@@ -84,7 +121,7 @@ public final class StorageException extends RuntimeException {
     String text = String.valueOf(cause.getMessage());
     return text.contains("No space left on device")
         || text.contains("Disk quota exceeded")
-        || text.equals(Full.TEXT);
+        || (!text.contains("Too many open files") && text.equals(Full.TEXT));
   }
 
   /** What the system calls a full disk in the language that the process was started in. */

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBufOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ public enum Compression {
   ZSTD(4, "zstd");
 
   private static final Compression[] BY_ID = values();
+
+  private static volatile Consumer<Compression> libraryLoader = codec -> {};
 
   private final int id;
   private final String codecName;
@@ -58,6 +61,21 @@ public enum Compression {
       }
     }
     return null;
+  }
+
+  /**
+   * Sets what runs before each stream of {@link #SNAPPY} or {@link #ZSTD} is opened, so that an
+   * application can load their native libraries itself. What it throws reaches the caller of {@code
+   * newInputStream} or {@code newOutputStream}. By default each library loads itself.
+   */
+  public static void setLibraryLoader(Consumer<Compression> loader) {
+    libraryLoader = loader;
+  }
+
+  private void loadLibrary() {
+    if (this == SNAPPY || this == ZSTD) {
+      libraryLoader.accept(this);
+    }
   }
 
   /** Ends the reading of a batch that may not have been read to its end. */
@@ -103,6 +121,7 @@ public enum Compression {
    */
   public InputStream newInputStream(ByteBuf buffer, int index, int length, int magic)
       throws IOException {
+    loadLibrary();
     InputStream in = new ByteBufInputStream(buffer.slice(index, length));
     return switch (this) {
       case NONE -> in;
@@ -136,6 +155,7 @@ public enum Compression {
    * magic 0 have a checksum of their own kind (KAFKA-3160).
    */
   public OutputStream newOutputStream(ByteBuf out, int level, int magic) throws IOException {
+    loadLibrary();
     OutputStream sink = new ByteBufOutputStream(out);
     return switch (this) {
       case NONE -> sink;

@@ -166,13 +166,13 @@ public final class LegacySetBuilder {
   private ByteBuf staging() {
     ByteBuf open = staging;
     if (open == null) {
-      open = out.alloc().heapBuffer();
-      staging = open;
       try {
         compressor = codec.newOutputStream(out, codec.defaultLevel(), magic);
       } catch (IOException e) {
         throw new UncheckedIOException("compressing into memory", e);
       }
+      open = out.alloc().heapBuffer();
+      staging = open;
     }
     return open;
   }

@@ -5,10 +5,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
 import net.jpountz.lz4.LZ4Exception;
-import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
 import net.jpountz.xxhash.XXHash32;
-import net.jpountz.xxhash.XXHashFactory;
 
 /**
  * Reads an LZ4 frame of independent blocks:
@@ -32,7 +30,7 @@ final class Lz4InputStream extends InputStream {
   static final int DICTIONARY_BIT = 0x01;
   private static final byte[] NOTHING = {};
 
-  private final LZ4SafeDecompressor decompressor = LZ4Factory.fastestInstance().safeDecompressor();
+  private final LZ4SafeDecompressor decompressor = Lz4Library.CODECS.safeDecompressor();
   private final ByteBuf buffer;
   private final int until;
   private final boolean blockChecksums;
@@ -85,8 +83,7 @@ final class Lz4InputStream extends InputStream {
     byte[] descriptor = new byte[headerBytes - 5];
     buffer.getBytes(frame + 4, descriptor);
     int computed =
-        XXHashFactory.fastestInstance().hash32().hash(descriptor, 0, descriptor.length, 0) >>> 8
-            & 0xff;
+        Lz4Library.HASHES.hash32().hash(descriptor, 0, descriptor.length, 0) >>> 8 & 0xff;
     int stored = buffer.getByte(frame + headerBytes - 1) & 0xff;
     if (computed != stored) {
       throw new IOException(
@@ -174,7 +171,7 @@ final class Lz4InputStream extends InputStream {
   }
 
   private void verify(int size) throws IOException {
-    XXHash32 hash = XXHashFactory.fastestInstance().hash32();
+    XXHash32 hash = Lz4Library.HASHES.hash32();
     int computed = hash.hash(compressed, 0, size, 0);
     int stored = buffer.getIntLE(index + size);
     if (computed != stored) {

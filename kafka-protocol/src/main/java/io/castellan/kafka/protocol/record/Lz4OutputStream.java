@@ -3,7 +3,6 @@ package io.castellan.kafka.protocol.record;
 import io.netty.buffer.ByteBuf;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
-import net.jpountz.xxhash.XXHashFactory;
 
 /** Writes an LZ4 frame of independent blocks of 64 KiB without checksums, as Java clients do. */
 final class Lz4OutputStream extends BlockOutputStream {
@@ -23,7 +22,7 @@ final class Lz4OutputStream extends BlockOutputStream {
   Lz4OutputStream(ByteBuf out, int level, boolean rightChecksum) {
     super(BLOCK_BYTES);
     this.out = out;
-    LZ4Factory lz4 = LZ4Factory.fastestInstance();
+    LZ4Factory lz4 = Lz4Library.CODECS;
     compressor = level == DEFAULT_LEVEL ? lz4.fastCompressor() : lz4.highCompressor(level);
     compressed = new byte[compressor.maxCompressedLength(BLOCK_BYTES)];
     int start = out.writerIndex();
@@ -34,7 +33,7 @@ final class Lz4OutputStream extends BlockOutputStream {
     int from = rightChecksum ? start + 4 : start;
     byte[] hashed = new byte[out.writerIndex() - from];
     out.getBytes(from, hashed);
-    int hash = XXHashFactory.fastestInstance().hash32().hash(hashed, 0, hashed.length, 0);
+    int hash = Lz4Library.HASHES.hash32().hash(hashed, 0, hashed.length, 0);
     out.writeByte(hash >>> 8);
   }
 

@@ -316,13 +316,13 @@ public final class RecordBatchBuilder {
   private ByteBuf staging() {
     ByteBuf open = staging;
     if (open == null) {
-      open = out.alloc().heapBuffer();
-      staging = open;
       try {
         compressor = compression.newOutputStream(out, level);
       } catch (IOException e) {
         throw new UncheckedIOException("compressing into memory", e);
       }
+      open = out.alloc().heapBuffer();
+      staging = open;
     }
     return open;
   }

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.storage.NativeLibraryException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,17 @@ final class LeaderAppend {
 
   /** Appends the readable bytes of a buffer, as {@link PartitionLog#append} says. */
   AppendResult run(ByteBuf buffer, Terms terms) {
+    try {
+      return validateAndAppend(buffer, terms);
+    } catch (NativeLibraryException e) {
+      return AppendResult.refused(
+          ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+          String.valueOf(e.getMessage()),
+          terms.logStartOffset);
+    }
+  }
+
+  private AppendResult validateAndAppend(ByteBuf buffer, Terms terms) {
     BatchValidator.Verdict verdict =
         BatchValidator.ofThread().judge(buffer, terms.origin, terms.config, terms.nowMs);
     if (verdict.error() != ErrorCode.NONE) {

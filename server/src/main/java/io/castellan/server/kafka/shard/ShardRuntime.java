@@ -9,6 +9,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.metrics.SharedSummary;
 import io.castellan.server.metrics.SummaryReading;
+import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.ArrayList;
@@ -484,7 +485,15 @@ public final class ShardRuntime<S extends Shard> {
 
   private ByteBuf encode(Effects.Append append, long nowMs) {
     ByteBuf out = PooledByteBufAllocator.DEFAULT.ioBuffer(INITIAL_BATCH_BYTES);
-    RecordBatchBuilder batch = new RecordBatchBuilder(out).compression(compression);
+    try {
+      return encode(append, nowMs, out, compression);
+    } catch (StorageException libraryNotLoaded) {
+      return encode(append, nowMs, out.clear(), Compression.NONE);
+    }
+  }
+
+  private static ByteBuf encode(Effects.Append append, long nowMs, ByteBuf out, Compression codec) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(out).compression(codec);
     Effects.Producer producer = append.producer();
     if (producer != null) {
       batch.producer(producer.id(), producer.epoch(), RecordBatch.NO_SEQUENCE, true);

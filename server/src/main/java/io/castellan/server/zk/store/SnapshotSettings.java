@@ -1,6 +1,8 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.config.ZooDisk;
+import io.castellan.server.storage.NativeLibraries;
+import io.castellan.server.storage.NativeLibraryException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,14 @@ public record SnapshotSettings(
               + " not compressed",
           disk.snapshotCompression());
       compression = SnapshotCompression.NONE;
+    }
+    if (compression == SnapshotCompression.SNAPPY) {
+      try {
+        NativeLibraries.requireSnappy();
+      } catch (NativeLibraryException e) {
+        log.warn("Snapshots are written uncompressed, because the snappy library cannot be loaded");
+        compression = SnapshotCompression.NONE;
+      }
     }
     return new SnapshotSettings(disk.digest(), disk.lastZxidInSnapshot(), compression);
   }
