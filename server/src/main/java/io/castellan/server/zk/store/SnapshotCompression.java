@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
-import org.xerial.snappy.SnappyInputStream;
 import org.xerial.snappy.SnappyOutputStream;
 
 /** How a snapshot is compressed, which the end of its name tells (ZOOKEEPER-3179). */
@@ -50,7 +49,7 @@ public enum SnapshotCompression {
     return switch (this) {
       case NONE -> in;
       case GZ -> new GZIPInputStream(in, BUFFER_BYTES);
-      case SNAPPY -> new SnappyInputStream(in);
+      case SNAPPY -> new SnappyBlockInput(in);
     };
   }
 

@@ -1,0 +1,36 @@
+package io.castellan.server.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.zk.tree.TreeRules;
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CorruptSnapshotTest {
+  private static final String SNAPPY_HEADER = "82534e41505059000000000100000001";
+
+  @TempDir Path directory;
+
+  /** A negative and a huge compressed length, and a huge and a negative expanded length. */
+  @ParameterizedTest
+  @ValueSource(strings = {"8000000000", "7f00000000", "00000005f0ffffff07", "00000005ffffffff0f"})
+  void recoverySkipsSnappySnapshotWithBadBlockLength(String block) throws IOException {
+    StoreLayout layout = new StoreLayout(directory, directory);
+    Path older = SnapshotWriter.write(layout, LogFiles.treeOfRoot(1), SnapshotSettings.STOCK);
+    Files.write(
+        layout.snapshot(2, SnapshotCompression.SNAPPY),
+        HexFormat.of().parseHex(SNAPPY_HEADER + block));
+
+    Recovery.Recovered recovered =
+        new Recovery(layout, StoreSettings.STOCK, () -> 0)
+            .recover(new TreeLoading(new ZnodeTree(TreeRules.DEFAULT)));
+
+    assertEquals(older, recovered.snapshot());
+  }
+}
