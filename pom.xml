@@ -47,6 +47,7 @@
     <junit.version>6.0.1</junit.version>
     <archunit.version>1.4.1</archunit.version>
     <japicmp.version>0.27.0</japicmp.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.12</nullaway.version>
     <!-- The stock artifacts that tests compare with. 3.9.2 still has the versions that 4.0 dropped; 4.4.0 has the newest. -->

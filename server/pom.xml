@@ -196,4 +196,76 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!--
+      Coverage-guided fuzzing of one FuzzTarget:
+        mvn -B -Dquick -pl server -am test-compile -Dfuzz=PemFuzzTest -Dfuzz.seconds=600
+      The corpus and the input of a finding are kept in target/fuzz.
+    -->
+    <profile>
+      <id>fuzz</id>
+      <activation>
+        <property>
+          <name>fuzz</name>
+        </property>
+      </activation>
+      <properties>
+        <fuzz.seconds>600</fuzz.seconds>
+        <!-- What Jazzer reads: the corpus directory, or one file to reproduce a finding. -->
+        <fuzz.input>${fuzz}</fuzz.input>
+        <fuzz.tmpdir>${java.io.tmpdir}</fuzz.tmpdir>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>com.code-intelligence</groupId>
+          <artifactId>jazzer</artifactId>
+          <version>${jazzer.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.2</version>
+            <executions>
+              <execution>
+                <id>jazzer</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.build.directory}/fuzz</workingDirectory>
+                  <classpathScope>test</classpathScope>
+                  <arguments>
+                    <argument>-ea</argument>
+                    <argument>-Xmx1g</argument>
+                    <argument>-XX:+UseSerialGC</argument>
+                    <argument>-XX:-OmitStackTraceInFastThrow</argument>
+                    <argument>-Djava.io.tmpdir=${fuzz.tmpdir}</argument>
+                    <argument>-classpath</argument>
+                    <classpath/>
+                    <argument>com.code_intelligence.jazzer.Jazzer</argument>
+                    <argument>--target_class=io.castellan.server.fuzz.JazzerEntryPoint</argument>
+                    <argument>--target_args=${fuzz}</argument>
+                    <argument>--instrumentation_includes=io.castellan.**</argument>
+                    <argument>--custom_hook_includes=io.castellan.**</argument>
+                    <argument>-max_total_time=${fuzz.seconds}</argument>
+                    <argument>-timeout=60</argument>
+                    <argument>-rss_limit_mb=4096</argument>
+                    <argument>-print_final_stats=1</argument>
+                    <argument>${fuzz.input}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

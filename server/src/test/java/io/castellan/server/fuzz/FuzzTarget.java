@@ -1,0 +1,65 @@
+package io.castellan.server.fuzz;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A parser under fuzzing. As a JUnit test, a target runs on its seeds and on a fixed series of
+ * mutations of them. {@link JazzerEntryPoint} runs the same target with coverage guidance.
+ */
+public interface FuzzTarget {
+  /**
+   * Returns valid inputs. Called once, before the first call of {@link #fuzz}.
+   *
+   * @param directory an empty scratch directory
+   */
+  List<byte[]> seeds(Path directory) throws Exception;
+
+  /**
+   * Parses one input and checks the result. Anything thrown is a finding.
+   *
+   * @param directory a scratch directory, which is emptied after each input
+   * @return true if the parser accepted the input, false if it rejected it in the documented way
+   */
+  boolean fuzz(byte[] input, Path directory) throws Exception;
+
+  /** The number of mutated inputs in the JUnit run. */
+  int mutations();
+
+  /** The most heap that {@link #fuzz} may allocate for an input, garbage and checks included. */
+  default long allocationLimitBytes(int inputBytes) {
+    return (4L << 20) + 1024L * inputBytes;
+  }
+
+  @Test
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  default void acceptsSeedsAndSurvivesMutations(@TempDir Path directory) throws Exception {
+    try (FuzzRun run = new FuzzRun(this, directory)) {
+      List<byte[]> seeds = run.seeds();
+      for (int i = 0; i < seeds.size(); i++) {
+        assertTrue(accepts(run, seeds.get(i)), "seed " + i + " was rejected");
+      }
+      Mutator mutator = new Mutator(seeds);
+      boolean allAccepted = true;
+      for (int i = 0; i < mutations(); i++) {
+        allAccepted &= accepts(run, mutator.next());
+      }
+      assertFalse(allAccepted, "no mutation reached an error path");
+    }
+  }
+
+  private static boolean accepts(FuzzRun run, byte[] input) {
+    try {
+      return run.accepts(input);
+    } catch (Exception | AssertionError e) {
+      throw new AssertionError("Failed on input " + HexFormat.of().formatHex(input), e);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package io.castellan.server.fuzz;
+
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets Jazzer drive a {@link FuzzTarget}; see the {@code fuzz} profile in this module's pom. Jazzer
+ * finds the methods by name, so nothing is compiled against it.
+ */
+public final class JazzerEntryPoint {
+  private static @Nullable FuzzRun run;
+
+  private JazzerEntryPoint() {}
+
+  /**
+   * Loads the target and adds its seeds to the corpus, which Jazzer reads afterwards.
+   *
+   * @param args the target's simple class name, which also names the corpus directory
+   */
+  public static void fuzzerInitialize(String[] args) throws Exception {
+    Constructor<?> constructor = Class.forName(classNamed(args[0])).getDeclaredConstructor();
+    constructor.setAccessible(true);
+    Path scratch = Files.createTempDirectory("castellan-fuzz");
+    scratch.toFile().deleteOnExit();
+    run = new FuzzRun((FuzzTarget) constructor.newInstance(), scratch);
+    Path corpus = Files.createDirectories(Path.of(args[0]));
+    List<byte[]> seeds = run.seeds();
+    for (int i = 0; i < seeds.size(); i++) {
+      Files.write(corpus.resolve("seed-" + i), seeds.get(i));
+    }
+  }
+
+  /** Runs one input. */
+  public static void fuzzerTestOneInput(byte[] input) throws Exception {
+    Objects.requireNonNull(run).accepts(input);
+  }
+
+  private static String classNamed(String simpleName) throws Exception {
+    Path root =
+        Path.of(JazzerEntryPoint.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    try (Stream<Path> files = Files.walk(root)) {
+      Path file =
+          files
+              .filter(candidate -> candidate.endsWith(simpleName + ".class"))
+              .findFirst()
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "No fuzz target " + simpleName + "; set -Dfuzz to a *FuzzTest class"));
+      return root.relativize(file.resolveSibling(simpleName))
+          .toString()
+          .replace(root.getFileSystem().getSeparator(), ".");
+    }
+  }
+}
