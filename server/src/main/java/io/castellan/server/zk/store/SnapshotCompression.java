@@ -1,5 +1,6 @@
 package io.castellan.server.zk.store;
 
+import io.castellan.server.storage.NativeLibraries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -49,7 +50,10 @@ public enum SnapshotCompression {
     return switch (this) {
       case NONE -> in;
       case GZ -> new GZIPInputStream(in, BUFFER_BYTES);
-      case SNAPPY -> new SnappyBlockInput(in);
+      case SNAPPY -> {
+        NativeLibraries.requireSnappy();
+        yield new SnappyBlockInput(in);
+      }
     };
   }
 
@@ -57,7 +61,10 @@ public enum SnapshotCompression {
     return switch (this) {
       case NONE -> out;
       case GZ -> new GZIPOutputStream(out, BUFFER_BYTES);
-      case SNAPPY -> new SnappyOutputStream(out);
+      case SNAPPY -> {
+        NativeLibraries.requireSnappy();
+        yield new SnappyOutputStream(out);
+      }
     };
   }
 }
