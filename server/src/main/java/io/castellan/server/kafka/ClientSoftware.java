@@ -28,7 +28,7 @@ public record ClientSoftware(String name, String version) {
   private static final int FIRST_WITH_NAMES = 3;
 
   /** What kafka-python calls itself unless its user does otherwise. */
-  private static final Pattern KAFKA_PYTHON = Pattern.compile("kafka-python-(\\d[\\d.]*).*");
+  private static final Pattern KAFKA_PYTHON = Pattern.compile("kafka-python-(\\d[\\d.]{0,31}+).*");
 
   /**
    * What a request tells.

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.quota;
 
+import java.util.function.BiPredicate;
+import java.util.concurrent.atomic.AtomicLong;
 import io.castellan.server.kafka.quota.QuotaRules.Limit;
 import io.castellan.server.lane.Clock;
 import java.net.InetAddress;
@@ -37,12 +39,22 @@ public final class ClientQuotas {
     void accept(QuotaKey key, QuotaEntity whose, double perSecond, double tokens, long heldMs);
   }
 
-  private record Place(QuotaKey key, QuotaEntity whose) {}
+  private record Place(QuotaKey key, QuotaEntity whose) {
+int bytes() { String client = whose.client(); return ALLOWANCE_BYTES + (client == null ? 0 : 2 * client.length()); }
+}
 
   /** Beyond so many, those that are not used any more are looked for when new ones come. */
   private static final int MANY = 1024;
 
-  private final Settings settings;
+  /** Stands for the client ids that came when there was no memory for more. */
+static final String OTHER_CLIENTS = "<others>";
+
+/** An estimate of the heap that an allowance takes without its client id. */
+private static final int ALLOWANCE_BYTES = 512;
+
+private final long maxBytes;
+private final AtomicLong bytes = new AtomicLong();
+private final Settings settings;
   private final Map<QuotaKey, Double> fallback;
   private final Clock clock;
   private final ConcurrentHashMap<Place, Allowance> allowances = new ConcurrentHashMap<>();
@@ -57,6 +69,14 @@ public final class ClientQuotas {
    * @param clock for the rates
    */
   public ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock) {
+this(settings, fallback, clock, Runtime.getRuntime().maxMemory() / 32);
+}
+
+/**
+ * @param maxBytes the heap for allowances; clients choose their ids, so there is no end of them
+ */
+ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock, long maxBytes) {
+this.maxBytes = maxBytes;
     this.fallback = Map.copyOf(fallback);
     this.rules = QuotaRules.NONE.above(fallback);
     this.settings = settings;
@@ -73,7 +93,7 @@ public final class ClientQuotas {
   public void update(QuotaRules ofCluster) {
     QuotaRules changed = ofCluster.above(fallback);
     rules = changed;
-    allowances.keySet().removeIf(place -> !changed.limit(place.key));
+    forgetIf((place, allowance) -> !changed.limit(place.key));
   }
 
   /**
@@ -200,12 +220,17 @@ public final class ClientQuotas {
     if (known != null) {
       return known;
     }
-    if (allowances.size() >= MANY && nowMs - lookedMs >= settings.windowMs) {
+    if ((allowances.size() >= MANY || bytes.get() >= maxBytes) && nowMs - lookedMs >= settings.windowMs) {
       lookedMs = nowMs;
       forgetIdle(nowMs);
     }
-    return allowances.computeIfAbsent(place, fresh -> fresh(key, limit.limit(), nowMs));
-  }
+    boolean shared = bytes.get() >= maxBytes && limit.whose().client() != null;
+return allowances.computeIfAbsent(shared ? new Place(key, QuotaEntity.of(limit.whose().user(), OTHER_CLIENTS)) : place,
+added -> { bytes.addAndGet(added.bytes()); return fresh(key, limit.limit(), nowMs); }); }
+
+private void forgetIf(BiPredicate<Place, Allowance> obsolete) {
+allowances.forEach((place, allowance) -> { if (obsolete.test(place, allowance) && allowances.remove(place, allowance)) { bytes.addAndGet(-place.bytes()); } });
+}
 
   private Allowance fresh(QuotaKey key, double limit, long nowMs) {
     double burstSeconds = settings.mutationWindows * settings.mutationWindowMs / 1000.0;
@@ -222,6 +247,6 @@ public final class ClientQuotas {
         Math.max(
             settings.windows * settings.windowMs,
             settings.mutationWindows * settings.mutationWindowMs);
-    allowances.values().removeIf(each -> nowMs - each.usedMs() > 2 * keptMs);
+    forgetIf((place, each) -> nowMs - each.usedMs() > 2 * keptMs);
   }
 }

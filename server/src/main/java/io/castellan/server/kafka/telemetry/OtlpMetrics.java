@@ -29,7 +29,10 @@ final class OtlpMetrics {
     void accept(String name, Map<String, String> labels, Kind kind, double value);
   }
 
-  private static final int DELTA = 1;
+  /** A point with more labels reaches the sink with one more than this; the rest are not read. */
+static final int MAX_LABELS = 32;
+
+private static final int DELTA = 1;
 
   private final Sink sink;
 
@@ -88,21 +91,21 @@ final class OtlpMetrics {
     }
   }
 
-  /** How a sum is meant stands behind its numbers. */
+  /** The temporality follows the points, so a first pass skips them and none has to be kept. */
   private void sum(String name, Protobuf sum) {
-    List<Point> points = new ArrayList<>();
+    Protobuf points = sum.duplicate();
     Kind kind = Kind.TOTAL;
     boolean grows = false;
     for (int field = sum.next(); field != 0; field = sum.next()) {
       switch (field) {
-        case 1 -> points.add(point(sum.message()));
+        
         case 2 -> kind = sum.number() == DELTA ? Kind.INCREASE : Kind.TOTAL;
         case 3 -> grows = sum.number() != 0;
         default -> sum.skip();
       }
     }
     Kind meant = kind == Kind.TOTAL && !grows ? Kind.GAUGE : kind;
-    points.forEach(point -> sink.accept(name, point.labels, meant, point.value));
+    points(name, meant, points);
   }
 
   private void points(String name, Kind kind, Protobuf points) {
@@ -125,7 +128,7 @@ final class OtlpMetrics {
       switch (field) {
         case 4 -> value = point.decimal();
         case 6 -> value = point.fixed();
-        case 7 -> label(point.message(), labels);
+        case 7 -> { if (labels.size() <= MAX_LABELS) { label(point.message(), labels); } else { point.skip(); } }
         default -> point.skip();
       }
     }

@@ -24,7 +24,10 @@ final class Protobuf {
     this.in = in;
   }
 
-  /** The number of the next field; 0 when the message is over. */
+  /** A reader of the same remaining bytes, which moves on its own. */
+Protobuf duplicate() { return new Protobuf(in.duplicate()); }
+
+/** The number of the next field; 0 when the message is over. */
   int next() {
     if (!in.isReadable()) {
       return 0;

@@ -1,5 +1,9 @@
 package io.castellan.server.kafka.telemetry;
 
+import io.castellan.server.storage.StorageException;
+import java.util.concurrent.atomic.AtomicLong;
+import io.castellan.server.kafka.NumberProperty;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -30,8 +34,12 @@ public final class Telemetry {
   /** As many as stock knows at a time; the one that was silent for the longest gives way. */
   private static final int MAX_CLIENTS = 16_384;
 
-  /** How many series all clients may have together. */
-  private static final int MAX_SERIES = 50_000;
+  /** How many clients are evicted at once, so that not every new one causes a scan of all. */
+private static final int EVICTED_AT_ONCE = MAX_CLIENTS / 16;
+
+private static final long SWEEP_INTERVAL_MS = 1000;
+private static final String TOTAL_BYTES = "castellan.telemetry.max.stored.bytes";
+private static final String CLIENT_BYTES = "castellan.telemetry.max.stored.bytes.per.client";
 
   private static final String OWN_TYPE = "client-metrics/";
 
@@ -48,7 +56,11 @@ public final class Telemetry {
   private final Clock clock;
   private final int maxBytes;
   private final ConcurrentHashMap<Uuid, MeasuredClient> clients = new ConcurrentHashMap<>();
-  private final AtomicInteger seriesCount = new AtomicInteger();
+  private final long maxStoredBytes;
+private final long maxClientBytes;
+private final AtomicLong storedBytes = new AtomicLong();
+private final AtomicBoolean droppingLogged = new AtomicBoolean();
+private volatile long sweptMs = MeasuredClient.NEVER;
   private final LongAdder dropped = new LongAdder();
   private volatile Wanted wanted = new Wanted(0, List.of());
 
@@ -56,6 +68,16 @@ public final class Telemetry {
    * @param maxBytes {@code telemetry.max.bytes}: how large a push may be, packed and unpacked
    */
   public Telemetry(int maxBytes, Clock clock) {
+this(maxBytes, NumberProperty.positive(System::getProperty, TOTAL_BYTES, Math.min(Runtime.getRuntime().maxMemory() / 32, 32 << 20), Long.MAX_VALUE),
+NumberProperty.positive(System::getProperty, CLIENT_BYTES, 2 << 20, Long.MAX_VALUE), clock);
+}
+
+/**
+ * @param maxStoredBytes the heap that the series of all clients may take, labels included
+ * @param maxClientBytes the same for one client
+ */
+Telemetry(int maxBytes, long maxStoredBytes, long maxClientBytes, Clock clock) {
+this.maxStoredBytes = maxStoredBytes; this.maxClientBytes = maxClientBytes;
     this.maxBytes = maxBytes;
     this.clock = clock;
   }
@@ -98,8 +120,7 @@ public final class Telemetry {
    */
   public Task ask(Uuid id, Map<String, String> traits) {
     long nowMs = clock.monotonicMs();
-    makeRoom(nowMs);
-    Task[] task = new Task[1];
+    makeRoom(id, nowMs); Task[] task = new Task[1];
     clients.compute(
         id,
         (key, known) -> {
@@ -144,11 +165,17 @@ public final class Telemetry {
     client.askedMs = MeasuredClient.NEVER;
     client.pushedMs = MeasuredClient.NEVER;
     client.metrics = metrics.contains(Subscription.ALL) ? Set.of(Subscription.ALL) : metrics;
-    client.intervalMs = intervalMs;
+    retainSelected(client, client.metrics); client.intervalMs = intervalMs;
     client.subscriptionId = (client.metrics.toString() + intervalMs).hashCode() ^ id.hashCode();
   }
 
-  /**
+  private void retainSelected(MeasuredClient client, Set<String> prefixes) {
+long before = client.bytes;
+client.retainSelected(prefixes);
+storedBytes.addAndGet(client.bytes - before);
+}
+
+/**
    * A client pushes.
    *
    * @param codec how the metrics are packed, by its number
@@ -165,8 +192,7 @@ public final class Telemetry {
       return ErrorCode.INVALID_REQUEST;
     }
     long nowMs = clock.monotonicMs();
-    makeRoom(nowMs);
-    ErrorCode[] error = new ErrorCode[1];
+    makeRoom(id, nowMs); sweep(nowMs); ErrorCode[] error = new ErrorCode[1];
     clients.compute(
         id,
         (key, known) -> {
@@ -175,7 +201,7 @@ public final class Telemetry {
           client.seenMs = nowMs;
           error[0] = check(client, subscriptionId, codec, metrics, last, nowMs);
           client.ended |= last;
-          if (error[0] == ErrorCode.NONE && metrics.size() > 0) {
+          if (error[0] == ErrorCode.NONE && metrics.size() > 0 && !client.metrics.isEmpty()) {
             error[0] = take(client, codec, metrics);
           }
           client.lastError = error[0];
@@ -210,28 +236,36 @@ public final class Telemetry {
   }
 
   private ErrorCode take(MeasuredClient client, byte codec, Bytes metrics) {
-    int before = client.readings.size();
+    
     try {
       ByteBuf unpacked = unpack(codec, metrics);
       if (unpacked.readableBytes() > maxBytes) {
         return ErrorCode.TELEMETRY_TOO_LARGE;
       }
-      boolean full = seriesCount.get() >= MAX_SERIES;
+      
       OtlpMetrics.read(
           unpacked,
           (name, labels, kind, value) -> {
-            if (!client.take(name, labels, kind, value, full)) {
-              dropped.increment();
-            }
+            if (Subscription.selects(client.metrics, name)) {
+long before = client.bytes;
+long allowed = Math.min(maxClientBytes, before + (maxStoredBytes - storedBytes.get()));
+if (client.take(name, labels, kind, value, allowed)) { storedBytes.addAndGet(client.bytes - before); } else { onDropped(); }
+}
           });
       return ErrorCode.NONE;
-    } catch (DecodeException | IOException notThat) {
+    } catch (StorageException nativeLibraryMissing) {
+return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // logged where it failed to load
+} catch (DecodeException | IOException notThat) {
       log.debug("metrics of a client not readable reason={}", notThat.getMessage());
       return ErrorCode.INVALID_RECORD;
-    } finally {
-      seriesCount.addAndGet(client.readings.size() - before);
-    }
-  }
+    } }
+
+private void onDropped() {
+dropped.increment();
+if (!droppingLogged.getAndSet(true)) {
+log.warn("Dropping client metrics that exceed the telemetry limits; castellan_client_telemetry_dropped_total counts them. Narrow the subscription, or raise -D{} or -D{} maxBytes={} maxBytesPerClient={} maxLabels={}", TOTAL_BYTES, CLIENT_BYTES, maxStoredBytes, maxClientBytes, OtlpMetrics.MAX_LABELS);
+}
+}
 
   /** One byte more than allowed is enough to know that it is too much. */
   private ByteBuf unpack(byte codec, Bytes metrics) throws IOException {
@@ -242,23 +276,26 @@ public final class Telemetry {
     }
     try (InputStream in =
         compression.newInputStream(packed, packed.readerIndex(), packed.readableBytes())) {
-      return Unpooled.wrappedBuffer(in.readNBytes(maxBytes + 1));
+      return Unpooled.wrappedBuffer(in.readNBytes((int) Math.min(maxBytes + 1L, Integer.MAX_VALUE)));
     }
   }
 
-  private void makeRoom(long nowMs) {
-    if (clients.size() < MAX_CLIENTS) {
-      return;
-    }
-    forgetGone(nowMs);
-    if (clients.size() >= MAX_CLIENTS) {
-      clients.entrySet().stream()
-          .min(Comparator.comparingLong(each -> each.getValue().seenMs))
-          .ifPresent(silent -> forget(silent.getKey()));
-    }
-  }
+  private void makeRoom(Uuid id, long nowMs) {
+if (clients.size() < MAX_CLIENTS || clients.containsKey(id)) { return; }
+forgetGone(nowMs);
+List<Map.Entry<Uuid, Long>> lastSeen = new ArrayList<>();
+clients.forEach((key, client) -> lastSeen.add(Map.entry(key, client.seenMs)));
+lastSeen.sort(Map.Entry.comparingByValue());
+int excess = Math.max(0, lastSeen.size() - (MAX_CLIENTS - EVICTED_AT_ONCE));
+lastSeen.subList(0, excess).forEach(silent -> forget(silent.getKey()));
+}
 
-  private void forgetGone(long nowMs) {
+/** Clients that are gone must not keep the budget from others when nobody scrapes. */
+private void sweep(long nowMs) {
+if (nowMs - sweptMs >= SWEEP_INTERVAL_MS) { sweptMs = nowMs; forgetGone(nowMs); }
+}
+
+private void forgetGone(long nowMs) {
     clients.forEach(
         (id, client) -> {
           if (client.isGone(nowMs)) {
@@ -270,7 +307,7 @@ public final class Telemetry {
   private void forget(Uuid id) {
     MeasuredClient gone = clients.remove(id);
     if (gone != null) {
-      seriesCount.addAndGet(-gone.readings.size());
+      storedBytes.addAndGet(-gone.bytes);
     }
   }
 
@@ -290,11 +327,16 @@ public final class Telemetry {
   /** Tell all that is known of clients which are still there. */
   public void read(Reader reader) {
     forgetGone(clock.monotonicMs());
-    for (Uuid id : clients.keySet()) {
+    Wanted now = wanted;
+Set<String> prefixes = new TreeSet<>();
+now.subscriptions.forEach(subscription -> prefixes.addAll(subscription.metrics()));
+for (Uuid id : clients.keySet()) {
       clients.computeIfPresent(
           id,
           (key, client) -> {
-            client.readings.forEach(
+            if (client.version != now.version) { retainSelected(client, prefixes); // it has not been back since the subscriptions changed
+}
+client.readings.forEach(
                 (series, reading) ->
                     reader.accept(
                         id, series.name(), series.labels(), reading.total(), reading.value()));
@@ -303,7 +345,7 @@ public final class Telemetry {
     }
   }
 
-  /** How many numbers were dropped because there were too many series. */
+  /** How many numbers were dropped because they exceeded a limit. */
   public long droppedCount() {
     return dropped.sum();
   }

@@ -47,7 +47,7 @@ class TelemetryTest {
             .build();
     Metric load =
         Metric.newBuilder()
-            .setName("load")
+            .setName("b.load")
             .setGauge(
                 Gauge.newBuilder()
                     .addDataPoints(
@@ -55,7 +55,7 @@ class TelemetryTest {
             .build();
     Metric sent =
         Metric.newBuilder()
-            .setName("sent")
+            .setName("b.sent")
             .setSum(
                 Sum.newBuilder()
                     .addDataPoints(NumberDataPoint.newBuilder().setAsInt(increase))
@@ -104,7 +104,7 @@ class TelemetryTest {
     assertEquals(ErrorCode.NONE, telemetry.push(CLIENT, id, PLAIN, push(0.5, 3), false, JAVA));
     clock.advanceMs(60_000);
     assertEquals(ErrorCode.NONE, telemetry.push(CLIENT, id, PLAIN, push(0.25, 4), false, JAVA));
-    assertEquals(Map.of("load{node_id=7}", 0.25, "sent{}", 7.0), readings());
+    assertEquals(Map.of("b.load{node_id=7}", 0.25, "b.sent{}", 7.0), readings());
     clock.advanceMs(3 * 60_000 + 1);
     assertEquals(Map.of(), readings());
   }

@@ -1,0 +1,37 @@
+package io.castellan.server.kafka.quota;
+
+import io.castellan.server.kafka.admin.QuotaPaths;
+import org.junit.jupiter.api.Test;
+import org.jspecify.annotations.Nullable;
+import io.castellan.server.lane.ManualClock;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.Map;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+class ClientIdFloodTest {
+  private static final QuotaKey BYTES = QuotaKey.PRODUCER_BYTE_RATE;
+
+  private final ManualClock clock = new ManualClock();
+  private final ClientQuotas quotas = new ClientQuotas(ClientQuotas.Settings.DEFAULT, Map.of(), clock, 1500);
+
+  private Set<@Nullable String> tracked() {
+    Set<@Nullable String> clients = new HashSet<>();
+    quotas.read((key, whose, perSecond, tokens, heldMs) -> clients.add(whose.client()));
+    return clients;
+  }
+
+  @Test
+  void clientIdsBeyondTheBudgetShareOneQuotaUntilOthersAreIdle() {
+    quotas.update(QuotaPaths.rules(Map.of("clients/<default>", Map.of(BYTES.key(), "1000"))));
+    int throttleMs = 0;
+    for (int i = 0; i < 1000; i++) {
+      throttleMs = quotas.use(BYTES, "alice", "c" + i, 100);
+    }
+    assertEquals(Set.of("c0", "c1", "c2", ClientQuotas.OTHER_CLIENTS), tracked());
+    assertTrue(throttleMs > 0);
+    clock.advanceMs(60_000);
+    assertEquals(0, quotas.use(BYTES, "alice", "late", 100));
+    assertEquals(Set.of("late"), tracked());
+  }
+}
