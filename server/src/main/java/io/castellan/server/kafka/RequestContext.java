@@ -159,33 +159,47 @@ public final class RequestContext {
 
   /** Whether who asks may do something to a resource. */
   public boolean may(Operation operation, ResourceType type, String name) {
-    return authorizer.allows(connection, operation, type, name);
+    return authorizer.allows(connection, api(), operation, type, name);
   }
 
   /** Whether who asks may do something with a topic. */
   public boolean mayWithTopic(Operation operation, String topic) {
-    return authorizer.allows(connection, operation, ResourceType.TOPIC, topic);
+    return authorizer.allows(connection, api(), operation, ResourceType.TOPIC, topic);
   }
 
   /** Whether who asks may do something with a consumer group. */
   public boolean mayWithGroup(Operation operation, String group) {
-    return authorizer.allows(connection, operation, ResourceType.GROUP, group);
+    return authorizer.allows(connection, api(), operation, ResourceType.GROUP, group);
   }
 
   /** Whether who asks may do something with a producer's transactional id. */
   public boolean mayWithTransaction(Operation operation, String transactionalId) {
-    return authorizer.allows(connection, operation, ResourceType.TRANSACTIONAL_ID, transactionalId);
+    return authorizer.allows(
+        connection, api(), operation, ResourceType.TRANSACTIONAL_ID, transactionalId);
   }
 
   /** Whether who asks may do something that concerns the whole cluster. */
   public boolean mayInCluster(Operation operation) {
     return authorizer.allows(
-        connection, operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+        connection, api(), operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
   /** Whether who asks may see a resource that he has not asked for by its name. */
   public boolean sees(ResourceType type, String name) {
     return authorizer.grants(connection, Operation.DESCRIBE, type, name);
+  }
+
+  /**
+   * Checks a permission without logging a denial. For checks whose failure does not reject the
+   * request: filters, optional response fields, and the first of two alternative permissions.
+   */
+  public boolean mayQuietly(Operation operation, ResourceType type, String name) {
+    return authorizer.grants(connection, operation, type, name);
+  }
+
+  /** Checks a cluster permission without logging a denial; see {@link #mayQuietly}. */
+  public boolean mayQuietlyInCluster(Operation operation) {
+    return mayQuietly(operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
   /** Decides what who asks may do. */

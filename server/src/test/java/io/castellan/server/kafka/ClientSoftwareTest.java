@@ -46,9 +46,10 @@ class ClientSoftwareTest {
         new ApiVersions.Request(name, softwareVersion, null, -1));
   }
 
-@Test
-void aVersionGuessedFromAClientIdIsShort() {
-RequestHeader header = new RequestHeader(ApiKey.METADATA, (short) 0, 1, "kafka-python-" + "1".repeat(30_000));
-assertEquals("~" + "1".repeat(32), ClientSoftware.of(header, header).version());
-}
+  @Test
+  void aVersionGuessedFromAClientIdIsShort() {
+    RequestHeader header =
+        new RequestHeader(ApiKey.METADATA, (short) 0, 1, "kafka-python-" + "1".repeat(30_000));
+    assertEquals("~" + "1".repeat(32), ClientSoftware.of(header, header).version());
+  }
 }

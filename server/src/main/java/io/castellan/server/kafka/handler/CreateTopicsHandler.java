@@ -13,6 +13,7 @@ import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.NewPartitions;
 import io.castellan.server.kafka.admin.NewTopic;
@@ -104,7 +105,7 @@ public final class CreateTopicsHandler
           MutationQuota.charge(context, planned.replicas().size(), FIRST_STRICT);
         }
         BrokerLayers layers =
-            context.mayWithTopic(Operation.DESCRIBE_CONFIGS, planned.name())
+            context.mayQuietly(Operation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
                 ? ConfigResources.layers(member, config)
                 : null;
         create(planned, layers, request, made -> outcomes.set(slot, made));
@@ -123,7 +124,7 @@ public final class CreateTopicsHandler
       return new AdminError(ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
     }
     if (topic.name().equals(TopicNames.CLUSTER_METADATA)
-        || !(context.mayInCluster(Operation.CREATE)
+        || !(context.mayQuietlyInCluster(Operation.CREATE)
             || context.mayWithTopic(Operation.CREATE, topic.name()))) {
       return new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
     }

@@ -71,8 +71,9 @@ public final class DescribeDelegationTokenHandler
 
   private static boolean isVisible(DelegationToken token, RequestContext context) {
     return token.isOf(context.principal())
-        || context.may(Operation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
-        || context.may(Operation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());
+        || context.mayQuietly(Operation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
+        || context.mayQuietly(
+            Operation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());
   }
 
   private DescribedDelegationToken described(DelegationToken token, RequestContext context) {

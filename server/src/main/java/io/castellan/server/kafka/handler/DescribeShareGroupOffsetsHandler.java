@@ -9,6 +9,7 @@ import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.group.GroupShard;
@@ -114,7 +115,7 @@ public final class DescribeShareGroupOffsetsHandler
           (topicId, partitions) -> {
             TopicImage topic = image.topic(topicId);
             String name = topic == null ? null : topic.name();
-            if (name != null && context.mayWithTopic(Operation.DESCRIBE, name)) {
+            if (name != null && context.sees(ResourceType.TOPIC, name)) {
               partitions.forEach(number -> wanted.add(new Wanted(name, topicId, number)));
             }
           });

@@ -169,7 +169,8 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
       ErrorCode error;
       if (autoCreate && request.allowAutoTopicCreation()) {
         error =
-            context.mayInCluster(Operation.CREATE) || context.mayWithTopic(Operation.CREATE, name)
+            context.mayQuietlyInCluster(Operation.CREATE)
+                    || context.mayWithTopic(Operation.CREATE, name)
                 ? autoCreation.create(name)
                 : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       } else {

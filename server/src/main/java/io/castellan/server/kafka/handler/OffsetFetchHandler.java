@@ -80,7 +80,10 @@ public final class OffsetFetchHandler
         context.version() < TOP_LEVEL_ERROR_SINCE ? ErrorsAt.PARTITIONS : ErrorsAt.TOP;
     CommittedOffsets wanted =
         CommittedOffsets.named(
-            request.topics(), cluster.get(), request.requireStable(), visible(context));
+            request.topics(),
+            cluster.get(),
+            request.requireStable(),
+            visible(context, request.topics() != null));
     if (!context.mayWithGroup(Operation.DESCRIBE, request.groupId())) {
       answer.send(failed(wanted, errorsAt, ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
@@ -102,8 +105,12 @@ public final class OffsetFetchHandler
         : new OffsetFetch.Response(0, wanted.topicsWith(error), ErrorCode.NONE.code(), List.of());
   }
 
-  private static Predicate<String> visible(RequestContext context) {
-    return topic -> context.sees(ResourceType.TOPIC, topic);
+  /** A denial is logged only for topics that the request names; others are filtered out. */
+  private static Predicate<String> visible(RequestContext context, boolean named) {
+    return topic ->
+        named
+            ? context.mayWithTopic(Operation.DESCRIBE, topic)
+            : context.sees(ResourceType.TOPIC, topic);
   }
 
   private enum ErrorsAt {
@@ -130,7 +137,11 @@ public final class OffsetFetchHandler
       OffsetFetch.Request.Group group = groupsWanted.get(i);
       CommittedOffsets wanted =
           CommittedOffsets.inGroup(
-              group.topics(), image, byId, request.requireStable(), visible(context));
+              group.topics(),
+              image,
+              byId,
+              request.requireStable(),
+              visible(context, group.topics() != null));
       if (!context.mayWithGroup(Operation.DESCRIBE, group.groupId())) {
         short denied = ErrorCode.GROUP_AUTHORIZATION_FAILED.code();
         finish(

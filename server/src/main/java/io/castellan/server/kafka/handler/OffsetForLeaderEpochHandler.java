@@ -7,7 +7,6 @@ import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.log.LeaderEpochs;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.ArrayList;
@@ -58,8 +57,8 @@ public final class OffsetForLeaderEpochHandler
       List<OffsetForLeaderEpoch.Response.EpochEndOffset> ends =
           new ArrayList<>(topic.partitions().size());
       boolean allowed =
-          context.sees(ResourceType.TOPIC, topic.topic())
-              || context.mayInCluster(Operation.CLUSTER_ACTION);
+          context.mayQuietlyInCluster(Operation.CLUSTER_ACTION)
+              || context.mayWithTopic(Operation.DESCRIBE, topic.topic());
       for (OffsetForLeaderEpoch.Request.OffsetForLeaderPartition wanted : topic.partitions()) {
         ends.add(
             allowed

@@ -108,7 +108,7 @@ public final class StreamsGroupHeartbeatHandler
       answer.send(outcome.response());
       return;
     }
-    boolean mayAll = context.mayInCluster(Operation.CREATE);
+    boolean mayAll = context.mayQuietlyInCluster(Operation.CREATE);
     List<NewTopic.Wish> wishes = new ArrayList<>();
     List<String> forbidden = new ArrayList<>();
     for (InternalTopic topic : outcome.toCreate()) {

@@ -70,7 +70,8 @@ public final class WriteTxnMarkersHandler
     Outcomes<Short> outcomes =
         new Outcomes<>(count, errors -> answer.send(response(request, errors)));
     boolean allowed =
-        context.mayInCluster(Operation.ALTER) || context.mayInCluster(Operation.CLUSTER_ACTION);
+        context.mayQuietlyInCluster(Operation.ALTER)
+            || context.mayInCluster(Operation.CLUSTER_ACTION);
     int part = 0;
     for (WritableTxnMarker marker : request.markers()) {
       for (WritableTxnMarkerTopic topic : marker.topics()) {

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.quota;
 
-import java.util.function.BiPredicate;
-import java.util.concurrent.atomic.AtomicLong;
 import io.castellan.server.kafka.quota.QuotaRules.Limit;
 import io.castellan.server.lane.Clock;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,21 +40,24 @@ public final class ClientQuotas {
   }
 
   private record Place(QuotaKey key, QuotaEntity whose) {
-int bytes() { String client = whose.client(); return ALLOWANCE_BYTES + (client == null ? 0 : 2 * client.length()); }
-}
+    int bytes() {
+      String client = whose.client();
+      return ALLOWANCE_BYTES + (client == null ? 0 : 2 * client.length());
+    }
+  }
 
   /** Beyond so many, those that are not used any more are looked for when new ones come. */
   private static final int MANY = 1024;
 
   /** Stands for the client ids that came when there was no memory for more. */
-static final String OTHER_CLIENTS = "<others>";
+  static final String OTHER_CLIENTS = "<others>";
 
-/** An estimate of the heap that an allowance takes without its client id. */
-private static final int ALLOWANCE_BYTES = 512;
+  /** An estimate of the heap that an allowance takes without its client id. */
+  private static final int ALLOWANCE_BYTES = 512;
 
-private final long maxBytes;
-private final AtomicLong bytes = new AtomicLong();
-private final Settings settings;
+  private final long maxBytes;
+  private final AtomicLong bytes = new AtomicLong();
+  private final Settings settings;
   private final Map<QuotaKey, Double> fallback;
   private final Clock clock;
   private final ConcurrentHashMap<Place, Allowance> allowances = new ConcurrentHashMap<>();
@@ -69,14 +72,14 @@ private final Settings settings;
    * @param clock for the rates
    */
   public ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock) {
-this(settings, fallback, clock, Runtime.getRuntime().maxMemory() / 32);
-}
+    this(settings, fallback, clock, Runtime.getRuntime().maxMemory() / 32);
+  }
 
-/**
- * @param maxBytes the heap for allowances; clients choose their ids, so there is no end of them
- */
-ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock, long maxBytes) {
-this.maxBytes = maxBytes;
+  /**
+   * @param maxBytes the heap for allowances; clients choose their ids, so there is no end of them
+   */
+  ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock, long maxBytes) {
+    this.maxBytes = maxBytes;
     this.fallback = Map.copyOf(fallback);
     this.rules = QuotaRules.NONE.above(fallback);
     this.settings = settings;
@@ -220,17 +223,28 @@ this.maxBytes = maxBytes;
     if (known != null) {
       return known;
     }
-    if ((allowances.size() >= MANY || bytes.get() >= maxBytes) && nowMs - lookedMs >= settings.windowMs) {
+    if ((allowances.size() >= MANY || bytes.get() >= maxBytes)
+        && nowMs - lookedMs >= settings.windowMs) {
       lookedMs = nowMs;
       forgetIdle(nowMs);
     }
     boolean shared = bytes.get() >= maxBytes && limit.whose().client() != null;
-return allowances.computeIfAbsent(shared ? new Place(key, QuotaEntity.of(limit.whose().user(), OTHER_CLIENTS)) : place,
-added -> { bytes.addAndGet(added.bytes()); return fresh(key, limit.limit(), nowMs); }); }
+    return allowances.computeIfAbsent(
+        shared ? new Place(key, QuotaEntity.of(limit.whose().user(), OTHER_CLIENTS)) : place,
+        added -> {
+          bytes.addAndGet(added.bytes());
+          return fresh(key, limit.limit(), nowMs);
+        });
+  }
 
-private void forgetIf(BiPredicate<Place, Allowance> obsolete) {
-allowances.forEach((place, allowance) -> { if (obsolete.test(place, allowance) && allowances.remove(place, allowance)) { bytes.addAndGet(-place.bytes()); } });
-}
+  private void forgetIf(BiPredicate<Place, Allowance> obsolete) {
+    allowances.forEach(
+        (place, allowance) -> {
+          if (obsolete.test(place, allowance) && allowances.remove(place, allowance)) {
+            bytes.addAndGet(-place.bytes());
+          }
+        });
+  }
 
   private Allowance fresh(QuotaKey key, double limit, long nowMs) {
     double burstSeconds = settings.mutationWindows * settings.mutationWindowMs / 1000.0;

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.telemetry;
 
-import java.util.Iterator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.telemetry.OtlpMetrics.Kind;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 
@@ -13,9 +13,9 @@ import java.util.Set;
  */
 final class MeasuredClient {
   /** Estimates of the heap that a series, and each of its labels, takes without its text. */
-private static final int SERIES_BYTES = 200;
+  private static final int SERIES_BYTES = 200;
 
-private static final int LABEL_BYTES = 120;
+  private static final int LABEL_BYTES = 120;
 
   /** How long the name and the labels of a series may be together. */
   private static final int MAX_CHARS = 1024;
@@ -24,20 +24,20 @@ private static final int LABEL_BYTES = 120;
 
   /** One time series; its labels are sorted by key. */
   record Series(String name, Map<String, String> labels) implements Comparable<Series> {
-/** Keeps a hash table fast when a client chooses labels whose hash codes collide. */
-@Override public int compareTo(Series other) {
-int order = name.compareTo(other.name);
-Iterator<Map.Entry<String, String>> mine = labels.entrySet().iterator();
-Iterator<Map.Entry<String, String>> theirs = other.labels.entrySet().iterator();
-while (order == 0 && mine.hasNext() && theirs.hasNext()) {
-Map.Entry<String, String> left = mine.next();
-Map.Entry<String, String> right = theirs.next();
-order = left.getKey().compareTo(right.getKey());
-order = order != 0 ? order : left.getValue().compareTo(right.getValue());
-}
-return order != 0 ? order : Integer.compare(labels.size(), other.labels.size());
-}
-
+    /** Keeps a hash table fast when a client chooses labels whose hash codes collide. */
+    @Override
+    public int compareTo(Series other) {
+      int order = name.compareTo(other.name);
+      Iterator<Map.Entry<String, String>> mine = labels.entrySet().iterator();
+      Iterator<Map.Entry<String, String>> theirs = other.labels.entrySet().iterator();
+      while (order == 0 && mine.hasNext() && theirs.hasNext()) {
+        Map.Entry<String, String> left = mine.next();
+        Map.Entry<String, String> right = theirs.next();
+        order = left.getKey().compareTo(right.getKey());
+        order = order != 0 ? order : left.getValue().compareTo(right.getValue());
+      }
+      return order != 0 ? order : Integer.compare(labels.size(), other.labels.size());
+    }
 
     int chars() {
       int chars = name.length();
@@ -47,17 +47,20 @@ return order != 0 ? order : Integer.compare(labels.size(), other.labels.size());
       return chars;
     }
 
-int bytes() { return SERIES_BYTES + LABEL_BYTES * labels.size() + 2 * chars(); }
+    int bytes() {
+      return SERIES_BYTES + LABEL_BYTES * labels.size() + 2 * chars();
+    }
   }
 
   /** Its last number. */
   record Reading(boolean total, double value) {}
 
   final Map<Series, Reading> readings = new HashMap<>();
-  /** The sum of {@link Series#bytes} over the readings. */
-long bytes;
 
-Set<String> metrics = Set.of();
+  /** The sum of {@link Series#bytes} over the readings. */
+  long bytes;
+
+  Set<String> metrics = Set.of();
   int intervalMs = Subscription.DEFAULT_INTERVAL_MS;
   int subscriptionId;
 
@@ -71,29 +74,33 @@ Set<String> metrics = Set.of();
   ErrorCode lastError = ErrorCode.NONE;
 
   /**
- * Stores a data point.
- *
- * @param maxBytes the value of {@link #bytes} that a new series must not exceed
- * @return false if it is dropped
- */
-boolean take(String name, Map<String, String> labels, Kind kind, double value, long maxBytes) {
-Series series = new Series(name, labels);
-if (labels.size() > OtlpMetrics.MAX_LABELS || series.chars() > MAX_CHARS) { return false; }
-Reading before = readings.get(series);
-if (before == null) {
-if (bytes + series.bytes() > maxBytes) { return false; }
-bytes += series.bytes();
-}
-double now = kind == Kind.INCREASE && before != null ? before.value + value : value;
-readings.put(series, new Reading(kind != Kind.GAUGE, now));
-return true;
-}
+   * Stores a data point.
+   *
+   * @param maxBytes the value of {@link #bytes} that a new series must not exceed
+   * @return false if it is dropped
+   */
+  boolean take(String name, Map<String, String> labels, Kind kind, double value, long maxBytes) {
+    Series series = new Series(name, labels);
+    if (labels.size() > OtlpMetrics.MAX_LABELS || series.chars() > MAX_CHARS) {
+      return false;
+    }
+    Reading before = readings.get(series);
+    if (before == null) {
+      if (bytes + series.bytes() > maxBytes) {
+        return false;
+      }
+      bytes += series.bytes();
+    }
+    double now = kind == Kind.INCREASE && before != null ? before.value + value : value;
+    readings.put(series, new Reading(kind != Kind.GAUGE, now));
+    return true;
+  }
 
-/** Drops the series that none of these prefixes selects. */
-void retainSelected(Set<String> prefixes) {
-readings.keySet().removeIf(series -> !Subscription.selects(prefixes, series.name()));
-bytes = readings.keySet().stream().mapToLong(Series::bytes).sum();
-}
+  /** Drops the series that none of these prefixes selects. */
+  void retainSelected(Set<String> prefixes) {
+    readings.keySet().removeIf(series -> !Subscription.selects(prefixes, series.name()));
+    bytes = readings.keySet().stream().mapToLong(Series::bytes).sum();
+  }
 
   /** After three intervals of silence it is taken for gone. */
   boolean isGone(long nowMs) {

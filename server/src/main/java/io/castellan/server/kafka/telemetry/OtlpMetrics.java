@@ -2,8 +2,6 @@ package io.castellan.server.kafka.telemetry;
 
 import io.castellan.kafka.protocol.DecodeException;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -30,9 +28,9 @@ final class OtlpMetrics {
   }
 
   /** A point with more labels reaches the sink with one more than this; the rest are not read. */
-static final int MAX_LABELS = 32;
+  static final int MAX_LABELS = 32;
 
-private static final int DELTA = 1;
+  private static final int DELTA = 1;
 
   private final Sink sink;
 
@@ -98,7 +96,6 @@ private static final int DELTA = 1;
     boolean grows = false;
     for (int field = sum.next(); field != 0; field = sum.next()) {
       switch (field) {
-        
         case 2 -> kind = sum.number() == DELTA ? Kind.INCREASE : Kind.TOTAL;
         case 3 -> grows = sum.number() != 0;
         default -> sum.skip();
@@ -128,7 +125,13 @@ private static final int DELTA = 1;
       switch (field) {
         case 4 -> value = point.decimal();
         case 6 -> value = point.fixed();
-        case 7 -> { if (labels.size() <= MAX_LABELS) { label(point.message(), labels); } else { point.skip(); } }
+        case 7 -> {
+          if (labels.size() <= MAX_LABELS) {
+            label(point.message(), labels);
+          } else {
+            point.skip();
+          }
+        }
         default -> point.skip();
       }
     }

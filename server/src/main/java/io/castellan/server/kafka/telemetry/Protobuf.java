@@ -25,9 +25,11 @@ final class Protobuf {
   }
 
   /** A reader of the same remaining bytes, which moves on its own. */
-Protobuf duplicate() { return new Protobuf(in.duplicate()); }
+  Protobuf duplicate() {
+    return new Protobuf(in.duplicate());
+  }
 
-/** The number of the next field; 0 when the message is over. */
+  /** The number of the next field; 0 when the message is over. */
   int next() {
     if (!in.isReadable()) {
       return 0;

@@ -94,12 +94,16 @@ public record Subscription(Set<String> metrics, int intervalMs, Map<String, Clie
   }
 
   /** Whether one of these prefixes, or {@link #ALL}, selects a metric. */
-static boolean selects(Set<String> prefixes, String metric) {
-for (String prefix : prefixes) { if (prefix.equals(ALL) || metric.startsWith(prefix)) { return true; } }
-return false;
-}
+  static boolean selects(Set<String> prefixes, String metric) {
+    for (String prefix : prefixes) {
+      if (prefix.equals(ALL) || metric.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
 
-/** Whether a client is asked. */
+  /** Whether a client is asked. */
   boolean matches(Map<String, String> traits) {
     return match.entrySet().stream()
         .allMatch(each -> each.getValue().matches(traits.getOrDefault(each.getKey(), "")));

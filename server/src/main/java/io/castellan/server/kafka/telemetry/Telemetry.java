@@ -1,28 +1,26 @@
 package io.castellan.server.kafka.telemetry;
 
-import io.castellan.server.storage.StorageException;
-import java.util.concurrent.atomic.AtomicLong;
-import io.castellan.server.kafka.NumberProperty;
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.kafka.NumberProperty;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,11 +33,11 @@ public final class Telemetry {
   private static final int MAX_CLIENTS = 16_384;
 
   /** How many clients are evicted at once, so that not every new one causes a scan of all. */
-private static final int EVICTED_AT_ONCE = MAX_CLIENTS / 16;
+  private static final int EVICTED_AT_ONCE = MAX_CLIENTS / 16;
 
-private static final long SWEEP_INTERVAL_MS = 1000;
-private static final String TOTAL_BYTES = "castellan.telemetry.max.stored.bytes";
-private static final String CLIENT_BYTES = "castellan.telemetry.max.stored.bytes.per.client";
+  private static final long SWEEP_INTERVAL_MS = 1000;
+  private static final String TOTAL_BYTES = "castellan.telemetry.max.stored.bytes";
+  private static final String CLIENT_BYTES = "castellan.telemetry.max.stored.bytes.per.client";
 
   private static final String OWN_TYPE = "client-metrics/";
 
@@ -57,10 +55,10 @@ private static final String CLIENT_BYTES = "castellan.telemetry.max.stored.bytes
   private final int maxBytes;
   private final ConcurrentHashMap<Uuid, MeasuredClient> clients = new ConcurrentHashMap<>();
   private final long maxStoredBytes;
-private final long maxClientBytes;
-private final AtomicLong storedBytes = new AtomicLong();
-private final AtomicBoolean droppingLogged = new AtomicBoolean();
-private volatile long sweptMs = MeasuredClient.NEVER;
+  private final long maxClientBytes;
+  private final AtomicLong storedBytes = new AtomicLong();
+  private final AtomicBoolean droppingLogged = new AtomicBoolean();
+  private volatile long sweptMs = MeasuredClient.NEVER;
   private final LongAdder dropped = new LongAdder();
   private volatile Wanted wanted = new Wanted(0, List.of());
 
@@ -68,16 +66,24 @@ private volatile long sweptMs = MeasuredClient.NEVER;
    * @param maxBytes {@code telemetry.max.bytes}: how large a push may be, packed and unpacked
    */
   public Telemetry(int maxBytes, Clock clock) {
-this(maxBytes, NumberProperty.positive(System::getProperty, TOTAL_BYTES, Math.min(Runtime.getRuntime().maxMemory() / 32, 32 << 20), Long.MAX_VALUE),
-NumberProperty.positive(System::getProperty, CLIENT_BYTES, 2 << 20, Long.MAX_VALUE), clock);
-}
+    this(
+        maxBytes,
+        NumberProperty.positive(
+            System::getProperty,
+            TOTAL_BYTES,
+            Math.min(Runtime.getRuntime().maxMemory() / 32, 32 << 20),
+            Long.MAX_VALUE),
+        NumberProperty.positive(System::getProperty, CLIENT_BYTES, 2 << 20, Long.MAX_VALUE),
+        clock);
+  }
 
-/**
- * @param maxStoredBytes the heap that the series of all clients may take, labels included
- * @param maxClientBytes the same for one client
- */
-Telemetry(int maxBytes, long maxStoredBytes, long maxClientBytes, Clock clock) {
-this.maxStoredBytes = maxStoredBytes; this.maxClientBytes = maxClientBytes;
+  /**
+   * @param maxStoredBytes the heap that the series of all clients may take, labels included
+   * @param maxClientBytes the same for one client
+   */
+  Telemetry(int maxBytes, long maxStoredBytes, long maxClientBytes, Clock clock) {
+    this.maxStoredBytes = maxStoredBytes;
+    this.maxClientBytes = maxClientBytes;
     this.maxBytes = maxBytes;
     this.clock = clock;
   }
@@ -120,7 +126,8 @@ this.maxStoredBytes = maxStoredBytes; this.maxClientBytes = maxClientBytes;
    */
   public Task ask(Uuid id, Map<String, String> traits) {
     long nowMs = clock.monotonicMs();
-    makeRoom(id, nowMs); Task[] task = new Task[1];
+    makeRoom(id, nowMs);
+    Task[] task = new Task[1];
     clients.compute(
         id,
         (key, known) -> {
@@ -165,17 +172,18 @@ this.maxStoredBytes = maxStoredBytes; this.maxClientBytes = maxClientBytes;
     client.askedMs = MeasuredClient.NEVER;
     client.pushedMs = MeasuredClient.NEVER;
     client.metrics = metrics.contains(Subscription.ALL) ? Set.of(Subscription.ALL) : metrics;
-    retainSelected(client, client.metrics); client.intervalMs = intervalMs;
+    retainSelected(client, client.metrics);
+    client.intervalMs = intervalMs;
     client.subscriptionId = (client.metrics.toString() + intervalMs).hashCode() ^ id.hashCode();
   }
 
   private void retainSelected(MeasuredClient client, Set<String> prefixes) {
-long before = client.bytes;
-client.retainSelected(prefixes);
-storedBytes.addAndGet(client.bytes - before);
-}
+    long before = client.bytes;
+    client.retainSelected(prefixes);
+    storedBytes.addAndGet(client.bytes - before);
+  }
 
-/**
+  /**
    * A client pushes.
    *
    * @param codec how the metrics are packed, by its number
@@ -192,7 +200,9 @@ storedBytes.addAndGet(client.bytes - before);
       return ErrorCode.INVALID_REQUEST;
     }
     long nowMs = clock.monotonicMs();
-    makeRoom(id, nowMs); sweep(nowMs); ErrorCode[] error = new ErrorCode[1];
+    makeRoom(id, nowMs);
+    sweep(nowMs);
+    ErrorCode[] error = new ErrorCode[1];
     clients.compute(
         id,
         (key, known) -> {
@@ -236,36 +246,48 @@ storedBytes.addAndGet(client.bytes - before);
   }
 
   private ErrorCode take(MeasuredClient client, byte codec, Bytes metrics) {
-    
+
     try {
       ByteBuf unpacked = unpack(codec, metrics);
       if (unpacked.readableBytes() > maxBytes) {
         return ErrorCode.TELEMETRY_TOO_LARGE;
       }
-      
+
       OtlpMetrics.read(
           unpacked,
           (name, labels, kind, value) -> {
             if (Subscription.selects(client.metrics, name)) {
-long before = client.bytes;
-long allowed = Math.min(maxClientBytes, before + (maxStoredBytes - storedBytes.get()));
-if (client.take(name, labels, kind, value, allowed)) { storedBytes.addAndGet(client.bytes - before); } else { onDropped(); }
-}
+              long before = client.bytes;
+              long allowed =
+                  Math.min(maxClientBytes, before + (maxStoredBytes - storedBytes.get()));
+              if (client.take(name, labels, kind, value, allowed)) {
+                storedBytes.addAndGet(client.bytes - before);
+              } else {
+                onDropped();
+              }
+            }
           });
       return ErrorCode.NONE;
     } catch (StorageException nativeLibraryMissing) {
-return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // logged where it failed to load
-} catch (DecodeException | IOException notThat) {
+      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // logged where it failed to load
+    } catch (DecodeException | IOException notThat) {
       log.debug("metrics of a client not readable reason={}", notThat.getMessage());
       return ErrorCode.INVALID_RECORD;
-    } }
+    }
+  }
 
-private void onDropped() {
-dropped.increment();
-if (!droppingLogged.getAndSet(true)) {
-log.warn("Dropping client metrics that exceed the telemetry limits; castellan_client_telemetry_dropped_total counts them. Narrow the subscription, or raise -D{} or -D{} maxBytes={} maxBytesPerClient={} maxLabels={}", TOTAL_BYTES, CLIENT_BYTES, maxStoredBytes, maxClientBytes, OtlpMetrics.MAX_LABELS);
-}
-}
+  private void onDropped() {
+    dropped.increment();
+    if (!droppingLogged.getAndSet(true)) {
+      log.warn(
+          "Dropping client metrics that exceed the telemetry limits; castellan_client_telemetry_dropped_total counts them. Narrow the subscription, or raise -D{} or -D{} maxBytes={} maxBytesPerClient={} maxLabels={}",
+          TOTAL_BYTES,
+          CLIENT_BYTES,
+          maxStoredBytes,
+          maxClientBytes,
+          OtlpMetrics.MAX_LABELS);
+    }
+  }
 
   /** One byte more than allowed is enough to know that it is too much. */
   private ByteBuf unpack(byte codec, Bytes metrics) throws IOException {
@@ -276,26 +298,32 @@ log.warn("Dropping client metrics that exceed the telemetry limits; castellan_cl
     }
     try (InputStream in =
         compression.newInputStream(packed, packed.readerIndex(), packed.readableBytes())) {
-      return Unpooled.wrappedBuffer(in.readNBytes((int) Math.min(maxBytes + 1L, Integer.MAX_VALUE)));
+      return Unpooled.wrappedBuffer(
+          in.readNBytes((int) Math.min(maxBytes + 1L, Integer.MAX_VALUE)));
     }
   }
 
   private void makeRoom(Uuid id, long nowMs) {
-if (clients.size() < MAX_CLIENTS || clients.containsKey(id)) { return; }
-forgetGone(nowMs);
-List<Map.Entry<Uuid, Long>> lastSeen = new ArrayList<>();
-clients.forEach((key, client) -> lastSeen.add(Map.entry(key, client.seenMs)));
-lastSeen.sort(Map.Entry.comparingByValue());
-int excess = Math.max(0, lastSeen.size() - (MAX_CLIENTS - EVICTED_AT_ONCE));
-lastSeen.subList(0, excess).forEach(silent -> forget(silent.getKey()));
-}
+    if (clients.size() < MAX_CLIENTS || clients.containsKey(id)) {
+      return;
+    }
+    forgetGone(nowMs);
+    List<Map.Entry<Uuid, Long>> lastSeen = new ArrayList<>();
+    clients.forEach((key, client) -> lastSeen.add(Map.entry(key, client.seenMs)));
+    lastSeen.sort(Map.Entry.comparingByValue());
+    int excess = Math.max(0, lastSeen.size() - (MAX_CLIENTS - EVICTED_AT_ONCE));
+    lastSeen.subList(0, excess).forEach(silent -> forget(silent.getKey()));
+  }
 
-/** Clients that are gone must not keep the budget from others when nobody scrapes. */
-private void sweep(long nowMs) {
-if (nowMs - sweptMs >= SWEEP_INTERVAL_MS) { sweptMs = nowMs; forgetGone(nowMs); }
-}
+  /** Clients that are gone must not keep the budget from others when nobody scrapes. */
+  private void sweep(long nowMs) {
+    if (nowMs - sweptMs >= SWEEP_INTERVAL_MS) {
+      sweptMs = nowMs;
+      forgetGone(nowMs);
+    }
+  }
 
-private void forgetGone(long nowMs) {
+  private void forgetGone(long nowMs) {
     clients.forEach(
         (id, client) -> {
           if (client.isGone(nowMs)) {
@@ -328,15 +356,17 @@ private void forgetGone(long nowMs) {
   public void read(Reader reader) {
     forgetGone(clock.monotonicMs());
     Wanted now = wanted;
-Set<String> prefixes = new TreeSet<>();
-now.subscriptions.forEach(subscription -> prefixes.addAll(subscription.metrics()));
-for (Uuid id : clients.keySet()) {
+    Set<String> prefixes = new TreeSet<>();
+    now.subscriptions.forEach(subscription -> prefixes.addAll(subscription.metrics()));
+    for (Uuid id : clients.keySet()) {
       clients.computeIfPresent(
           id,
           (key, client) -> {
-            if (client.version != now.version) { retainSelected(client, prefixes); // it has not been back since the subscriptions changed
-}
-client.readings.forEach(
+            if (client.version != now.version) {
+              retainSelected(
+                  client, prefixes); // it has not been back since the subscriptions changed
+            }
+            client.readings.forEach(
                 (series, reading) ->
                     reader.accept(
                         id, series.name(), series.labels(), reading.total(), reading.value()));

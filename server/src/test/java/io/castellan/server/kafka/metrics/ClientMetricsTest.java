@@ -1,17 +1,17 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.lane.ManualClock;
-import java.util.List;
-import io.castellan.server.metrics.PrometheusText;
-import io.castellan.kafka.protocol.Uuid;
-import org.junit.jupiter.api.Test;
-import io.castellan.server.kafka.telemetry.Telemetry;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static io.castellan.server.kafka.telemetry.Pushes.gauge;
 import static io.castellan.server.kafka.telemetry.Pushes.counter;
+import static io.castellan.server.kafka.telemetry.Pushes.gauge;
 import static io.castellan.server.kafka.telemetry.Pushes.push;
 import static io.castellan.server.kafka.telemetry.Pushes.subscribe;
-import io.castellan.server.kafka.telemetry.Pushes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.telemetry.Telemetry;
+import io.castellan.server.lane.ManualClock;
+import io.castellan.server.metrics.PrometheusText;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class ClientMetricsTest {
   @Test
@@ -19,7 +19,16 @@ class ClientMetricsTest {
     Telemetry telemetry = new Telemetry(1 << 20, new ManualClock());
     Uuid client = new Uuid(1, 2);
     subscribe(telemetry, "*");
-    push(telemetry, client, List.of(gauge("x.total", 1), counter("x", 2), gauge("y.z", 3, "a.b", "1"), gauge("y_z", 3, "a_b", "1"), gauge("y-z", 3, "a-b", "1", "empty", "", "__name__", "up"), gauge("castellan_client_telemetry_dropped_total", 4, "v", "\"\n\\")));
+    push(
+        telemetry,
+        client,
+        List.of(
+            gauge("x.total", 1),
+            counter("x", 2),
+            gauge("y.z", 3, "a.b", "1"),
+            gauge("y_z", 3, "a_b", "1"),
+            gauge("y-z", 3, "a-b", "1", "empty", "", "__name__", "up"),
+            gauge("castellan_client_telemetry_dropped_total", 4, "v", "\"\n\\")));
     PrometheusText text = new PrometheusText();
     ClientMetrics.addTo(text, telemetry);
     assertEquals(
@@ -34,6 +43,10 @@ class ClientMetricsTest {
             "client_x_total{ID,} 2.0",
             "# TYPE castellan_client_telemetry_dropped_total counter",
             "castellan_client_telemetry_dropped_total 0.0"),
-        text.toString().replace("client_instance_id=\"" + client + "\"", "ID").lines().filter(line -> !line.startsWith("# HELP")).toList());
+        text.toString()
+            .replace("client_instance_id=\"" + client + "\"", "ID")
+            .lines()
+            .filter(line -> !line.startsWith("# HELP"))
+            .toList());
   }
 }

@@ -1,19 +1,22 @@
 package io.castellan.server.kafka.quota;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.castellan.server.kafka.admin.QuotaPaths;
-import org.junit.jupiter.api.Test;
-import org.jspecify.annotations.Nullable;
 import io.castellan.server.lane.ManualClock;
 import java.util.HashSet;
-import java.util.Set;
 import java.util.Map;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
 class ClientIdFloodTest {
   private static final QuotaKey BYTES = QuotaKey.PRODUCER_BYTE_RATE;
 
   private final ManualClock clock = new ManualClock();
-  private final ClientQuotas quotas = new ClientQuotas(ClientQuotas.Settings.DEFAULT, Map.of(), clock, 1500);
+  private final ClientQuotas quotas =
+      new ClientQuotas(ClientQuotas.Settings.DEFAULT, Map.of(), clock, 1500);
 
   private Set<@Nullable String> tracked() {
     Set<@Nullable String> clients = new HashSet<>();

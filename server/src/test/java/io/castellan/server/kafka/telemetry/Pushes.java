@@ -1,11 +1,12 @@
 package io.castellan.server.kafka.telemetry;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import java.util.Map;
-import java.util.List;
-import io.castellan.kafka.protocol.Bytes;
-import io.castellan.kafka.protocol.Uuid;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import java.util.List;
+import java.util.Map;
 import org.apache.kafka.shaded.io.opentelemetry.proto.common.v1.AnyValue;
 import org.apache.kafka.shaded.io.opentelemetry.proto.common.v1.KeyValue;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.AggregationTemporality;
@@ -23,31 +24,54 @@ public final class Pushes {
 
   /** A gauge of one point. The labels are keys and values in turn. */
   public static Metric gauge(String name, double value, String... labels) {
-    return Metric.newBuilder().setName(name).setGauge(Gauge.newBuilder().addDataPoints(point(value, labels))).build();
+    return Metric.newBuilder()
+        .setName(name)
+        .setGauge(Gauge.newBuilder().addDataPoints(point(value, labels)))
+        .build();
   }
 
   /** A cumulative counter of one point. */
   public static Metric counter(String name, double value, String... labels) {
-    return Metric.newBuilder().setName(name).setSum(Sum.newBuilder().addDataPoints(point(value, labels)).setIsMonotonic(true).setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE)).build();
+    return Metric.newBuilder()
+        .setName(name)
+        .setSum(
+            Sum.newBuilder()
+                .addDataPoints(point(value, labels))
+                .setIsMonotonic(true)
+                .setAggregationTemporality(
+                    AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE))
+        .build();
   }
 
   private static NumberDataPoint point(double value, String... labels) {
     NumberDataPoint.Builder point = NumberDataPoint.newBuilder().setAsDouble(value);
     for (int i = 0; i < labels.length; i += 2) {
-      point.addAttributes(KeyValue.newBuilder().setKey(labels[i]).setValue(AnyValue.newBuilder().setStringValue(labels[i + 1])));
+      point.addAttributes(
+          KeyValue.newBuilder()
+              .setKey(labels[i])
+              .setValue(AnyValue.newBuilder().setStringValue(labels[i + 1])));
     }
     return point.build();
   }
 
   /** Subscribes all clients to the metrics with these prefixes. */
   public static void subscribe(Telemetry telemetry, String prefixes) {
-    telemetry.update(Map.of("client-metrics/one", Map.of("metrics", prefixes, "interval.ms", "100")));
+    telemetry.update(
+        Map.of("client-metrics/one", Map.of("metrics", prefixes, "interval.ms", "100")));
   }
 
   /** Has a client fetch its subscription and push; the push must be accepted. */
   public static void push(Telemetry telemetry, Uuid client, List<Metric> metrics) {
-    byte[] payload = MetricsData.newBuilder().addResourceMetrics(ResourceMetrics.newBuilder().addScopeMetrics(ScopeMetrics.newBuilder().addAllMetrics(metrics))).build().toByteArray();
+    byte[] payload =
+        MetricsData.newBuilder()
+            .addResourceMetrics(
+                ResourceMetrics.newBuilder()
+                    .addScopeMetrics(ScopeMetrics.newBuilder().addAllMetrics(metrics)))
+            .build()
+            .toByteArray();
     int subscription = telemetry.ask(client, Map.of()).subscriptionId();
-    assertEquals(ErrorCode.NONE, telemetry.push(client, subscription, (byte) 0, Bytes.wrap(payload), false, Map.of()));
+    assertEquals(
+        ErrorCode.NONE,
+        telemetry.push(client, subscription, (byte) 0, Bytes.wrap(payload), false, Map.of()));
   }
 }

@@ -1,26 +1,28 @@
 package io.castellan.server.kafka.telemetry;
 
-import io.castellan.server.lane.ManualClock;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.IntStream;
-import java.util.HashMap;
-import io.castellan.kafka.protocol.Uuid;
-import org.junit.jupiter.api.Test;
-import java.util.Map;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static io.castellan.server.kafka.telemetry.Pushes.gauge;
 import static io.castellan.server.kafka.telemetry.Pushes.counter;
+import static io.castellan.server.kafka.telemetry.Pushes.gauge;
 import static io.castellan.server.kafka.telemetry.Pushes.push;
 import static io.castellan.server.kafka.telemetry.Pushes.subscribe;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.lane.ManualClock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Metric;
+import org.junit.jupiter.api.Test;
 
 class TelemetryLimitsTest {
   /** What a series named like "m00" without labels counts. */
   private static final int PLAIN_BYTES = 206;
 
   private final ManualClock clock = new ManualClock();
-  private final Telemetry telemetry = new Telemetry(1 << 20, 25 * PLAIN_BYTES, 10 * PLAIN_BYTES, clock);
+  private final Telemetry telemetry =
+      new Telemetry(1 << 20, 25 * PLAIN_BYTES, 10 * PLAIN_BYTES, clock);
 
   private List<String> stored() {
     List<String> names = new ArrayList<>();
@@ -74,7 +76,8 @@ class TelemetryLimitsTest {
   void aSeriesWithTooManyLabelsIsDropped() {
     Telemetry roomy = new Telemetry(1 << 20, clock);
     subscribe(roomy, "*");
-    push(roomy, new Uuid(1, 1), List.of(gauge("most", 1, labels(32)), gauge("more", 1, labels(33))));
+    push(
+        roomy, new Uuid(1, 1), List.of(gauge("most", 1, labels(32)), gauge("more", 1, labels(33))));
     Map<String, Integer> labelCounts = new HashMap<>();
     roomy.read((id, name, labels, total, value) -> labelCounts.put(name, labels.size()));
     assertEquals(Map.of("most", 32), labelCounts);
