@@ -147,6 +147,7 @@ class TlsTest {
             client.converse(
                 StockTool.ZK_CLI,
                 List.of(
+                    "addauth x509",
                     "create " + root + " x auth::cdrwa",
                     "getAcl " + root,
                     "get " + root,

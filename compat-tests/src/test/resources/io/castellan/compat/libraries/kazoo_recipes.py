@@ -18,7 +18,7 @@ from kazoo.recipe.partitioner import SetPartitioner
 from kazoo.recipe.party import Party, ShallowParty
 from kazoo.recipe.queue import LockingQueue, Queue
 from kazoo.recipe.watchers import PatientChildrenWatch
-from kazoo.security import make_digest_acl
+from kazoo.security import CREATOR_ALL_ACL, make_digest_acl
 
 HOSTS = sys.argv[1]
 ROOT = "/kazoo"
@@ -246,6 +246,31 @@ def identities(one, other):
     alice.stop()
 
 
+def empty_strings(one, other):
+    """kazoo encodes every empty string as null, the id of CREATOR_ALL_ACL among them."""
+    owner = client(auth_data=[("digest", "owner:secret")])
+    expected = [make_digest_acl("owner", "secret", all=True)]
+    created, changed, in_multi = (ROOT + name for name in ("/created", "/changed", "/in-multi"))
+    owner.create(created, b"", acl=CREATOR_ALL_ACL)
+    owner.create(changed, None)
+    owner.set_acls(changed, CREATOR_ALL_ACL)
+    transaction = owner.transaction()
+    transaction.create(in_multi, acl=CREATOR_ALL_ACL)
+    check("a transaction accepts CREATOR_ALL_ACL", transaction.commit() == [in_multi])
+    for path in (created, changed, in_multi):
+        check("the creator owns " + path, owner.get_acls(path)[0] == expected)
+    try:
+        other.get(created)
+        denied = False
+    except NoAuthError:
+        denied = True
+    check("other clients are denied", denied)
+    check("empty data stays empty", owner.get(created)[0] == b"")
+    check("null data stays null", owner.get(changed)[0] is None)
+    check("addauth ip needs no credentials", owner.add_auth("ip", ""))
+    owner.stop()
+
+
 def sessions(one, other):
     chroot = client(hosts=HOSTS + ROOT)
     chroot.create("/below", b"x", ephemeral=True)
@@ -273,6 +298,7 @@ def main():
         watches,
         partitions,
         identities,
+        empty_strings,
         sessions,
     ):
         recipe(one, other)

@@ -15,6 +15,7 @@ import io.castellan.server.zk.auth.SaslScheme;
 import io.castellan.server.zk.request.SaslStep;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.jute.JuteException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,8 +167,15 @@ final class ClientSasl {
   final class Exchange {
     private @Nullable SaslExchange exchange;
 
-    /** Answers a client's token. */
+    /**
+     * Evaluates a client's token.
+     *
+     * @throws JuteException if the token is null; Apache ZooKeeper closes the connection too
+     */
     SaslStep answer(byte @Nullable [] token, String peer) {
+      if (token == null) {
+        throw JuteException.of("SASL token length", -1, ">= 0");
+      }
       if (mechanism == null) {
         // As stock: the client finds out by itself that there is nothing in the answer.
         log.warn("sasl token ignored, no JAAS section for this server client={}", peer);
@@ -179,7 +187,7 @@ final class ClientSasl {
           mine = mechanism.begin();
           exchange = mine;
         }
-        byte[] answer = mine.answer(token == null ? new byte[0] : token);
+        byte[] answer = mine.answer(token);
         return SaslStep.answered(answer, mine.isComplete() ? proved(mine) : List.of());
       } catch (SaslException | IllegalArgumentException e) {
         return failed(e, peer);

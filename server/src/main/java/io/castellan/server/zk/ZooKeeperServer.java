@@ -7,6 +7,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -116,6 +117,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     openAudit(config.audit(), clock, onFailure);
     ZooKeeperMetrics metrics = new ZooKeeperMetrics();
     ClientSasl sasl = ClientSasl.open(config.auth());
+    ZooRequestLimits requestLimits =
+        ZooRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
     bind(config, transport);
     var disk = config.disk();
     ZooNodeKinds kinds = config.nodeKinds();
@@ -143,7 +146,8 @@ public final class ZooKeeperServer implements AutoCloseable {
         new PlannerSettings(
             disk.closeSessionTxn(),
             config.writes().reconfigEnabled(),
-            config.writes().enforceQuota());
+            config.writes().enforceQuota(),
+            requestLimits);
     TxnPlanner planner =
         new TxnPlanner(acls, session -> Ensemble.check(sessions, session), planning);
     Snapshots snapshots =
@@ -172,7 +176,10 @@ public final class ZooKeeperServer implements AutoCloseable {
         new Clients(
             ensemble,
             clientSettings(
-                config, acls, others == null ? LocalSessions.OFF : roles.localSessions()),
+                config,
+                acls,
+                others == null ? LocalSessions.OFF : roles.localSessions(),
+                requestLimits),
             new SessionIds(others == null ? SERVER_ID : others.own().id(), clock.wallClockMs()));
     closed.clients = clients;
     closed.audit = audit;
@@ -364,7 +371,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   private static ClientSettings clientSettings(
-      ZooCfg config, AclRules acls, LocalSessions localSessions) {
+      ZooCfg config, AclRules acls, LocalSessions localSessions, ZooRequestLimits requestLimits) {
     ZooAuth.Required required = config.auth().required();
     return new ClientSettings(
         config.sessions().minTimeoutMs(),
@@ -373,7 +380,8 @@ public final class ZooKeeperServer implements AutoCloseable {
         acls,
         required.enabled() ? required.schemes() : List.of(),
         config.limits().throttle(),
-        localSessions);
+        localSessions,
+        requestLimits);
   }
 
   private Lane lane(String name, Clock clock, BiConsumer<Lane, Throwable> onFailure) {

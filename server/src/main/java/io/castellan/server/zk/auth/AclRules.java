@@ -1,12 +1,18 @@
 package io.castellan.server.zk.auth;
 
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
-import java.util.LinkedHashSet;
+import io.castellan.zk.protocol.jute.NullString;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
 
 /**
  * Decides by access control lists. Immutable; may be used by any thread.
@@ -17,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   private static final String WORLD = "world";
   private static final String AUTH = "auth";
+  private static final Comparator<Acl> ENTRY_ORDER =
+      Comparator.comparingInt(Acl::perms)
+          .thenComparing(entry -> entry.id().scheme())
+          .thenComparing(entry -> entry.id().id());
 
   /** Whether someone with these identities may do something to a node with this list. */
   public boolean allows(List<Acl> acl, Permission wanted, List<Id> identities) {
@@ -47,41 +57,108 @@ public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   }
 
   /**
-   * The list to store for the one that a client asked for: each entry once, {@code auth} replaced
-   * by the identities that the connection has proved.
+   * The result of {@link #resolve}.
    *
-   * @return null when the list is empty or an entry is not valid
+   * @param error why the ACL is rejected, or {@link KeeperError#OK}
+   * @param acl the ACL to store; empty if it is rejected
+   * @param expansionBytes approximate size of the entries that replaced {@code auth}; above the
+   *     caller's limit if that is why the ACL is rejected
    */
-  public @Nullable List<Acl> fixUp(List<Acl> asked, List<Id> identities) {
-    Set<Acl> fixed = new LinkedHashSet<>();
-    for (Acl entry : asked) {
-      Id id = entry.id();
-      if (id.equals(Id.ANYONE)) {
-        fixed.add(entry);
-      } else if (id.scheme().equals(AUTH)) {
-        boolean proved = false;
-        for (Id own : identities) {
-          AuthScheme scheme = schemes.find(own.scheme());
-          if (scheme != null && scheme.isPersonal()) {
-            fixed.add(new Acl(entry.perms(), own));
-            proved = true;
-          }
-        }
-        if (!proved) {
-          return null;
-        }
-      } else if (isValid(id)) {
-        fixed.add(entry);
-      } else {
-        return null;
-      }
+  public record Resolved(KeeperError error, List<Acl> acl, long expansionBytes) {
+    private static final Resolved OPEN = new Resolved(KeeperError.OK, Acl.OPEN, 0);
+
+    private static Resolved rejected(KeeperError error) {
+      return new Resolved(error, List.of(), 0);
     }
-    return fixed.isEmpty() ? null : List.copyOf(fixed);
   }
 
-  private boolean isValid(Id id) {
+  /**
+   * Validates a requested ACL and returns the one to store: duplicates are removed, then {@code
+   * auth} is replaced by the authenticated identities of the connection.
+   *
+   * @param maxExpansionBytes how large the entries that replace {@code auth} may be in total
+   */
+  public Resolved resolve(List<Acl> requested, List<Id> identities, long maxExpansionBytes) {
+    if (requested.size() == 1 && requested.get(0).equals(Acl.OPEN.get(0))) {
+      return Resolved.OPEN;
+    }
+    if (hasNullInDuplicate(requested)) {
+      return Resolved.rejected(KeeperError.MARSHALLING_ERROR);
+    }
+    List<Acl> resolved = new ArrayList<>();
+    // Sorted, not hashed: a client can choose entries whose hash codes collide.
+    Set<Acl> seen = new TreeSet<>(ENTRY_ORDER);
+    long expansionBytes = 0;
+    for (Acl entry : requested) {
+      if (!seen.add(entry)) {
+        continue;
+      }
+      if (!entry.id().scheme().equals(AUTH)) {
+        KeeperError error = validate(entry.id());
+        if (error != KeeperError.OK) {
+          return Resolved.rejected(error);
+        }
+        resolved.add(entry);
+        continue;
+      }
+      List<Id> authenticated = identities.stream().filter(this::isPersonal).toList();
+      if (authenticated.isEmpty()) {
+        return Resolved.rejected(KeeperError.INVALID_ACL);
+      }
+      for (Id own : authenticated) {
+        expansionBytes += Acl.MIN_BYTES + own.scheme().length() + own.id().length();
+        resolved.add(new Acl(entry.perms(), own));
+      }
+      if (expansionBytes > maxExpansionBytes) {
+        return new Resolved(KeeperError.INVALID_ACL, List.of(), expansionBytes);
+      }
+    }
+    return resolved.isEmpty()
+        ? Resolved.rejected(KeeperError.INVALID_ACL)
+        : new Resolved(KeeperError.OK, List.copyOf(resolved), expansionBytes);
+  }
+
+  /**
+   * Apache ZooKeeper removes duplicates before it validates, and fails with a marshalling error if
+   * it has to compare a null scheme or id with that of an earlier entry.
+   */
+  private static boolean hasNullInDuplicate(List<Acl> acl) {
+    if (acl.size() < 2) {
+      return false;
+    }
+    Map<Integer, Set<String>> schemesByPerms = new HashMap<>();
+    for (Acl entry : acl) {
+      Set<String> earlier =
+          schemesByPerms.computeIfAbsent(entry.perms(), perms -> new HashSet<>(2));
+      Id id = entry.id();
+      if (NullString.is(id.scheme()) && !earlier.isEmpty()) {
+        return true;
+      }
+      if (!earlier.add(id.scheme()) && NullString.is(id.id())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isPersonal(Id id) {
     AuthScheme scheme = schemes.find(id.scheme());
-    return scheme != null && scheme.isValid(id.id());
+    return scheme != null && scheme.isPersonal();
+  }
+
+  private KeeperError validate(Id id) {
+    if (id.equals(Id.ANYONE)) {
+      return KeeperError.OK;
+    }
+    AuthScheme scheme = schemes.find(id.scheme());
+    if (scheme == null) {
+      boolean nullWorld = id.scheme().equals(WORLD) && NullString.is(id.id());
+      return nullWorld ? KeeperError.MARSHALLING_ERROR : KeeperError.INVALID_ACL;
+    }
+    if (NullString.is(id.id())) {
+      return scheme.nullIdError();
+    }
+    return scheme.isValid(id.id()) ? KeeperError.OK : KeeperError.INVALID_ACL;
   }
 
   private boolean matches(Id granted, List<Id> identities) {

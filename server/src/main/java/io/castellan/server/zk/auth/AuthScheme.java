@@ -1,5 +1,6 @@
 package io.castellan.server.zk.auth;
 
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Id;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +13,19 @@ public interface AuthScheme {
   /**
    * The identities that the credentials of an auth packet prove.
    *
-   * @param credentials as the packet had them
+   * @param credentials as the packet had them, possibly null
    * @param ip the address that the packet came from
    * @return null when they prove nothing: the connection is told so and closed
    */
-  @Nullable List<Id> prove(byte[] credentials, String ip);
+  @Nullable List<Id> prove(byte @Nullable [] credentials, String ip);
 
   /** Whether a text may stand in an ACL as an identity of this scheme. */
   boolean isValid(String id);
+
+  /** The error for an ACL entry of this scheme whose id is null. */
+  default KeeperError nullIdError() {
+    return KeeperError.MARSHALLING_ERROR;
+  }
 
   /** Whether who has proved to be {@code own} is meant by an ACL that names {@code granted}. */
   boolean matches(String own, String granted);

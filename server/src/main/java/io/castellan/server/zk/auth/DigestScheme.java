@@ -7,6 +7,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code digest} scheme: a user and a password, of which the identity holds a hash.
@@ -39,7 +40,10 @@ public record DigestScheme(String algorithm, String superDigest) implements Auth
    * another identity.
    */
   @Override
-  public List<Id> prove(byte[] credentials, String ip) {
+  public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
+    if (credentials == null) {
+      return null;
+    }
     String id = identity(credentials);
     List<Id> identities = new ArrayList<>(2);
     if (!superDigest.isEmpty() && id.equals(superDigest)) {
@@ -68,11 +72,15 @@ public record DigestScheme(String algorithm, String superDigest) implements Auth
     }
   }
 
-  /** Whether a text is an identity of this scheme: two parts, one colon. */
+  /** Whether a text is {@code user:hash}. Like Apache ZooKeeper, this ignores trailing colons. */
   @Override
   public boolean isValid(String id) {
+    int end = id.length();
+    while (end > 0 && id.charAt(end - 1) == ':') {
+      end--;
+    }
     int colon = id.indexOf(':');
-    return colon >= 0 && colon < id.length() - 1 && id.indexOf(':', colon + 1) < 0;
+    return colon >= 0 && colon == id.lastIndexOf(':', end - 1);
   }
 
   @Override

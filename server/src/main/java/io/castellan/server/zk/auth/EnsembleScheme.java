@@ -1,5 +1,6 @@
 package io.castellan.server.zk.auth;
 
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Id;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -22,8 +23,8 @@ public record EnsembleScheme(Set<String> names) implements AuthScheme {
   }
 
   @Override
-  public @Nullable List<Id> prove(byte[] credentials, String ip) {
-    String name = new String(credentials, StandardCharsets.UTF_8);
+  public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
+    String name = credentials == null ? "" : new String(credentials, StandardCharsets.UTF_8);
     return names.isEmpty() || name.isEmpty() || names.contains(name) ? List.of() : null;
   }
 
@@ -40,5 +41,10 @@ public record EnsembleScheme(Set<String> names) implements AuthScheme {
   @Override
   public boolean isPersonal() {
     return false;
+  }
+
+  @Override
+  public KeeperError nullIdError() {
+    return KeeperError.INVALID_ACL;
   }
 }

@@ -17,7 +17,7 @@ public record IpScheme() implements AuthScheme {
 
   /** Whatever the credentials: the address speaks for itself. */
   @Override
-  public List<Id> prove(byte[] credentials, String ip) {
+  public List<Id> prove(byte @Nullable [] credentials, String ip) {
     return List.of(new Id(NAME, ip));
   }
 

@@ -24,7 +24,7 @@ public record SaslScheme(String anyUser) implements AuthScheme {
 
   /** An auth packet proves nothing here. */
   @Override
-  public @Nullable List<Id> prove(byte[] credentials, String ip) {
+  public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
     return null;
   }
 

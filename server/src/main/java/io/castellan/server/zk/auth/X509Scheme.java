@@ -22,9 +22,9 @@ public record X509Scheme(String superUser) implements AuthScheme {
     return NAME;
   }
 
-  /** An auth packet proves nothing here. */
+  /** Credentials prove nothing here: only the certificate does, see {@link #identities}. */
   @Override
-  public @Nullable List<Id> prove(byte[] credentials, String ip) {
+  public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
     return null;
   }
 
@@ -43,7 +43,8 @@ public record X509Scheme(String superUser) implements AuthScheme {
   @Override
   public boolean isValid(String id) {
     try {
-      return !new X500Principal(id).getName().isEmpty();
+      var unused = new X500Principal(id);
+      return true;
     } catch (IllegalArgumentException e) {
       return false;
     }

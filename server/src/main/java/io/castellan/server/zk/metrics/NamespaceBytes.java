@@ -15,6 +15,9 @@ public final class NamespaceBytes {
   /** How many top-level nodes are told of, at most: their names are the clients' to choose. */
   public static final int MAX_NAMES = 1024;
 
+  /** Longer names get no metrics: each name is kept for good and repeated in every scrape. */
+  private static final int MAX_NAME_LENGTH = 255;
+
   private static final int SLOTS = 4 * MAX_NAMES;
   private static final int HASH_FACTOR = 31;
 
@@ -30,7 +33,7 @@ public final class NamespaceBytes {
   void add(String path, long bytes) {
     int slash = path.indexOf('/', 1);
     int until = slash < 0 ? path.length() : slash;
-    if (until <= 1) {
+    if (until <= 1 || until - 1 > MAX_NAME_LENGTH) {
       return;
     }
     int hash = 0;

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.request;
 
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.net.Reply;
 import io.castellan.server.zk.audit.AuditLog;
 import io.castellan.server.zk.auth.AuthScheme;
@@ -20,6 +21,7 @@ import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.message.Connect;
 import io.castellan.zk.protocol.txn.ErrorTxn;
 import io.castellan.zk.protocol.txn.MultiTxn;
@@ -232,7 +234,13 @@ public final class Client implements Watcher {
     if (request.op() == OpCode.AUTH) {
       // At once, though its answer stands in line: writes behind it are planned now, not when the
       // ones before it are applied, and they need the new identities.
-      reply(request, answer(request));
+      ResponseBody result = answer(request);
+      if (givenUp) {
+        request.reply().skip();
+        finish(request);
+      } else {
+        reply(request, result);
+      }
     } else if (mine == null) {
       inOrder.add(new Waiting.ForItsTurn(request, false));
     } else if (clients.homeRules().concern(request, mine)) {
@@ -340,15 +348,34 @@ public final class Client implements Watcher {
       leave(request);
       return;
     }
-    writeDown(request, asking, planned);
-    QuotaErrors.count(request.body(), planned, clients.metrics());
+    ResponseBody body;
+    try {
+      writeDown(request, asking, planned);
+      QuotaErrors.count(request.body(), planned, clients.metrics());
+      body = responseOf(request, planned);
+    } catch (RuntimeException e) {
+      // The write is committed, so an error response would be false. A lost connection tells the
+      // client that the outcome is unknown.
+      log.error(
+          "Failed to build the response to a committed write; closing the connection op={} zxid=0x{} session=0x{} client={}",
+          request.op(),
+          Long.toHexString(planned.zxid()),
+          hexId(),
+          peer,
+          e);
+      closeWithoutResponse(request);
+      return;
+    }
+    reply(request, body);
+    readOn();
+  }
+
+  private static ResponseBody responseOf(ClientRequest request, PlannedTxn planned) {
     if (planned.txn().txn() instanceof ErrorTxn error) {
       KeeperError code = KeeperError.fromCode(error.err());
-      reply(request, ResponseBody.error(code == null ? KeeperError.SYSTEM_ERROR : code));
-    } else {
-      reply(request, answer(request, planned));
+      return ResponseBody.error(code == null ? KeeperError.SYSTEM_ERROR : code);
     }
-    readOn();
+    return answer(request, planned);
   }
 
   /** Whether the leader knows the session's client at another server. */
@@ -366,6 +393,10 @@ public final class Client implements Watcher {
    */
   private void leave(ClientRequest request) {
     log.info("connection closed, the session has moved session=0x{} client={}", hexId(), peer);
+    closeWithoutResponse(request);
+  }
+
+  private void closeWithoutResponse(ClientRequest request) {
     request.reply().skip();
     giveUp();
     finish(request);
@@ -394,7 +425,18 @@ public final class Client implements Watcher {
 
   @SuppressWarnings("unchecked") // the body was decoded by this very handler
   private ResponseBody answer(ClientRequest request) {
-    return ((ReadHandler<Object>) request.handler()).answer(request.body(), this);
+    try {
+      return ((ReadHandler<Object>) request.handler()).answer(request.body(), this);
+    } catch (RuntimeException e) {
+      // A read does not change the tree, so the failure affects only this request.
+      log.error(
+          "Failed to process a request; the client gets a marshalling error op={} session=0x{} client={}",
+          request.op(),
+          hexId(),
+          peer,
+          e);
+      return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+    }
   }
 
   @SuppressWarnings("unchecked") // the body was decoded by this very handler
@@ -437,7 +479,7 @@ public final class Client implements Watcher {
 
   @Override
   public void onEvent(WatchEvent event, List<Acl> acl) {
-    if (clients.settings().acls().allows(acl, Permission.READ, identities.all())) {
+    if (clients.aclCache().allows(acl, Permission.READ, identities.all())) {
       stats.onPushed();
       clients.stats().onPushed();
       port.push(new EventFrame(event));
@@ -469,7 +511,7 @@ public final class Client implements Watcher {
           reads.add(read);
         }
       }
-      inOrder.removeAll(reads);
+      inOrder.removeIf(Waiting.ForItsTurn.class::isInstance);
       reads.forEach(read -> finish(read.request)); // which may let held requests go on
     }
   }
@@ -499,19 +541,43 @@ public final class Client implements Watcher {
     return givenUp;
   }
 
-  /** Add the identities that credentials prove; false when they prove none. */
+  /** Adds the identities that credentials prove; returns false if authentication fails. */
   boolean authenticate(String scheme, byte @Nullable [] credentials) {
-    if (identities.prove(scheme, credentials)) {
-      return true;
+    switch (identities.authenticate(scheme, credentials)) {
+      case AUTHENTICATED -> {
+        return true;
+      }
+      case FAILED ->
+          log.warn(
+              "connection closed, authentication failed scheme={} (offered: {}) session=0x{} client={}",
+              NullString.printable(scheme),
+              clients.settings().acls().schemes(),
+              hexId(),
+              peer);
+      case WRONG_ENSEMBLE -> {
+        log.warn(
+            "Closed a connection that was meant for another ensemble; check the client's connect string and ensembleAuthName session=0x{} client={}",
+            hexId(),
+            peer);
+        // Without a response the client tries its next server; AuthFailed would be fatal for it.
+        giveUp();
+      }
+      case LIMIT_EXCEEDED ->
+          log.warn(
+              "Closed a connection with too many or too long identities; raise -D{} or -D{} if the client needs them maxIdentities={} maxBytes={} session=0x{} client={}",
+              ZooRequestLimits.IDENTITIES,
+              ZooRequestLimits.IDENTITY_BYTES,
+              limits().maxIdentities(),
+              limits().maxIdentityBytes(),
+              hexId(),
+              peer);
     }
     clients.metrics().onAuthFailed();
-    log.warn(
-        "connection closed, authentication failed scheme={} (offered: {}) session=0x{} client={}",
-        scheme,
-        clients.settings().acls().schemes(),
-        hexId(),
-        peer);
     return false;
+  }
+
+  ZooRequestLimits limits() {
+    return clients.settings().limits();
   }
 
   /** A node was read, for what is counted for each top-level node. */
@@ -540,7 +606,7 @@ public final class Client implements Watcher {
   }
 
   boolean may(Permission wanted, Znode node) {
-    return clients.settings().acls().allows(node.acl(), wanted, identities.all());
+    return clients.aclCache().allows(node.acl(), wanted, identities.all());
   }
 
   /** Whether the connection is closed. */
@@ -588,7 +654,7 @@ public final class Client implements Watcher {
     return inOrder.size();
   }
 
-  private String hexId() {
+  String hexId() {
     return session == null ? "0" : Long.toHexString(session.id());
   }
 }

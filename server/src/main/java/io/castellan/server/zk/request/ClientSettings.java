@@ -1,6 +1,7 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.zk.auth.AclRules;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.List;
  *     for anything; empty when it need not
  * @param throttle how crowds of them are kept at bay
  * @param localSessions whether their sessions stay with this server
+ * @param limits bounds on the work of one request
  */
 public record ClientSettings(
     int minTimeoutMs,
@@ -24,7 +26,8 @@ public record ClientSettings(
     AclRules acls,
     List<String> requiredSchemes,
     ZooThrottle throttle,
-    LocalSessions localSessions) {
+    LocalSessions localSessions,
+    ZooRequestLimits limits) {
   int clampTimeoutMs(int askedMs) {
     return Math.min(Math.max(askedMs, minTimeoutMs), maxTimeoutMs);
   }

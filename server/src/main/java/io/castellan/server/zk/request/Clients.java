@@ -2,6 +2,7 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.zk.audit.AuditLog;
+import io.castellan.server.zk.auth.AclCache;
 import io.castellan.server.zk.metrics.LaneMetrics;
 import io.castellan.server.zk.metrics.ThrottleMetrics;
 import io.castellan.server.zk.peer.Ensemble;
@@ -31,6 +32,7 @@ public final class Clients {
   private final Set<Client> all = new LinkedHashSet<>();
   private final Map<Long, Client> bySession = new HashMap<>();
   private final HomeRules homeRules;
+  private final AclCache aclCache;
   private Attachments attachments = Attachments.UNHEARD;
   private @Nullable AuditLog audit;
   private long nowNanos;
@@ -42,6 +44,7 @@ public final class Clients {
   public Clients(Ensemble ensemble, ClientSettings settings, SessionIds sessionIds) {
     this.ensemble = ensemble;
     this.settings = settings;
+    this.aclCache = new AclCache(settings.acls());
     this.sessionIds = sessionIds;
     this.connectionThrottle =
         new ConnectionThrottle(
@@ -58,6 +61,7 @@ public final class Clients {
 
   private void onDrained() {
     outstanding.publish();
+    aclCache.clear();
     if (!clockIsOld) {
       metrics.onDrained(ensemble.lane().clock().nanoTime() - nowNanos, ensemble.lane().depth());
     }
@@ -132,6 +136,10 @@ public final class Clients {
   /** Whether new sessions are known to this server alone. */
   boolean opensLocalSessions() {
     return ensemble.isReadOnly() || settings.localSessions() != LocalSessions.OFF;
+  }
+
+  AclCache aclCache() {
+    return aclCache;
   }
 
   HomeRules homeRules() {

@@ -8,7 +8,6 @@ import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAcl;
-import java.util.List;
 
 /**
  * getACL (6): a node's access control list and its stat. Without the right to replace the list, a
@@ -35,9 +34,9 @@ final class GetAclHandler implements ReadHandler<GetAcl.Request> {
     if (!admin && !client.mayRead(node)) {
       return ResponseBody.error(KeeperError.NO_AUTH);
     }
-    List<Acl> acl = admin ? node.acl() : node.acl().stream().map(GetAclHandler::masked).toList();
     return writer -> {
-      Acl.writeList(acl, writer);
+      Acl.writeList(
+          admin ? node.acl() : node.acl().stream().map(GetAclHandler::masked).toList(), writer);
       node.writeStat(writer);
     };
   }

@@ -4,10 +4,7 @@ import io.castellan.server.zk.tree.TreeImage;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAllChildrenNumber;
 
-/**
- * getAllChildrenNumber (104): how many nodes are beneath a node. They are counted by the event
- * loop, on an image that does not change.
- */
+/** getAllChildrenNumber (104): how many nodes are beneath a node. The tree keeps that count. */
 final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNumber.Request> {
   @Override
   public GetAllChildrenNumber.Request decode(JuteReader reader) {

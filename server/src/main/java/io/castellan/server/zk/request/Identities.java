@@ -2,8 +2,11 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.zk.audit.AuditLog;
 import io.castellan.server.zk.auth.AuthScheme;
+import io.castellan.server.zk.auth.EnsembleScheme;
 import io.castellan.server.zk.auth.IpScheme;
+import io.castellan.server.zk.auth.X509Scheme;
 import io.castellan.zk.protocol.data.Id;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +16,15 @@ import org.jspecify.annotations.Nullable;
  * proves. Owned by the ensemble lane.
  */
 final class Identities {
-  private static final byte[] NO_CREDENTIALS = new byte[0];
+  /** The result of an auth request. */
+  enum Result {
+    AUTHENTICATED,
+    FAILED,
+    /** The client named another ensemble. */
+    WRONG_ENSEMBLE,
+    /** The connection would have too many identities, or too long ones. */
+    LIMIT_EXCEEDED
+  }
 
   private final ClientSettings settings;
   private final String ip;
@@ -35,31 +46,52 @@ final class Identities {
     return new AuditLog.Asker(sessionId, ip, asking);
   }
 
-  /**
-   * Takes the credentials of an auth packet.
-   *
-   * @return whether they prove something
-   */
-  boolean prove(String scheme, byte @Nullable [] credentials) {
-    AuthScheme found = settings.acls().schemes().find(scheme);
-    List<Id> proved =
-        found == null ? null : found.prove(credentials == null ? NO_CREDENTIALS : credentials, ip);
-    if (proved == null) {
-      return false;
+  /** Adds the identities that the credentials of an auth request prove. */
+  Result authenticate(String schemeName, byte @Nullable [] credentials) {
+    AuthScheme scheme = settings.acls().schemes().find(schemeName);
+    if (scheme instanceof X509Scheme) {
+      // The TLS handshake has verified the certificate and added its subject.
+      boolean hasCertificate = all.stream().anyMatch(id -> id.scheme().equals(X509Scheme.NAME));
+      return hasCertificate ? Result.AUTHENTICATED : Result.FAILED;
     }
-    add(proved);
-    return true;
+    List<Id> proved = scheme == null ? null : scheme.prove(credentials, ip);
+    if (proved == null) {
+      return scheme instanceof EnsembleScheme ? Result.WRONG_ENSEMBLE : Result.FAILED;
+    }
+    List<Id> grown = with(proved);
+    if (grown.size() > all.size() && exceedsLimits(grown)) {
+      return Result.LIMIT_EXCEEDED;
+    }
+    all = grown;
+    return Result.AUTHENTICATED;
   }
 
-  /** These were proved; each counts once. */
+  private boolean exceedsLimits(List<Id> identities) {
+    long bytes = 0;
+    for (Id id : identities) {
+      bytes +=
+          Id.MIN_BYTES + id.scheme().length() + id.id().getBytes(StandardCharsets.UTF_8).length;
+    }
+    return identities.size() > settings.limits().maxIdentities()
+        || bytes > settings.limits().maxIdentityBytes();
+  }
+
+  /** Adds identities from TLS or SASL; each counts once. */
   void add(List<Id> proved) {
+    all = with(proved);
+  }
+
+  private List<Id> with(List<Id> proved) {
+    if (all.containsAll(proved)) {
+      return all;
+    }
     List<Id> grown = new ArrayList<>(all);
     for (Id id : proved) {
       if (!grown.contains(id)) {
         grown.add(id);
       }
     }
-    all = List.copyOf(grown);
+    return List.copyOf(grown);
   }
 
   /** Whether they are enough to ask for anything. */

@@ -1,20 +1,33 @@
 package io.castellan.server.zk.request;
 
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.message.ErrorResult;
 import io.castellan.zk.protocol.message.GetChildren;
 import io.castellan.zk.protocol.message.GetData;
 import io.castellan.zk.protocol.message.MultiRead;
 import io.castellan.zk.protocol.message.MultiReadOp;
 import io.castellan.zk.protocol.message.MultiResult;
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** multiRead (22): several getData and getChildren, each with its own outcome. */
 final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
+  private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
+
+  /** The header of a result, and its error code or length. */
+  private static final int RESULT_BYTES = 13;
+
   @Override
   public MultiRead.Request decode(JuteReader reader) {
     return MultiRead.Request.read(reader);
@@ -27,41 +40,107 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
 
   @Override
   public ResponseBody answer(MultiRead.Request request, Client client) {
-    List<MultiResult> results = new ArrayList<>(request.ops().size());
-    for (MultiReadOp op : request.ops()) {
-      results.add(op instanceof GetData.Request get ? data(get, client) : children(op, client));
+    List<MultiReadOp> ops = request.ops();
+    if (ops.size() > client.limits().maxMultiOps()) {
+      return reject(client, ZooRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
     }
-    return new MultiRead.Response(results)::write;
-  }
-
-  private static MultiResult data(GetData.Request request, Client client) {
-    Znode node = client.image().find(request.path());
-    MultiResult error = check(node, client);
-    if (node == null || error != null) {
-      return error == null ? error(KeeperError.NO_NODE) : error;
+    List<Lookup> lookups = new ArrayList<>(ops.size());
+    IdentityHashMap<Znode, Long> childListBytes = new IdentityHashMap<>();
+    long responseBytes = 0;
+    for (MultiReadOp op : ops) {
+      if (NullString.is(op.path())) {
+        return new Results(KeeperError.MARSHALLING_ERROR, lookups);
+      }
+      Lookup lookup = lookUp(op, client);
+      responseBytes += lookup.bytes(childListBytes);
+      if (responseBytes > client.limits().maxMultiReadBytes()) {
+        return reject(
+            client, ZooRequestLimits.MULTI_READ_BYTES, client.limits().maxMultiReadBytes(), ops);
+      }
+      lookups.add(lookup);
     }
-    client.countRead(request.path(), node.dataBytes());
-    Reads.watchData(client, request.path(), request.watch());
-    return new GetData.Response(node.data(), node.stat());
+    lookups.forEach(lookup -> lookup.countAndWatch(client));
+    return new Results(KeeperError.OK, lookups);
   }
 
-  private static MultiResult children(MultiReadOp op, Client client) {
-    GetChildren.Request request = (GetChildren.Request) op;
-    Znode node = client.image().find(request.path());
-    MultiResult error = check(node, client);
-    if (node == null || error != null) {
-      return error == null ? error(KeeperError.NO_NODE) : error;
+  private static ResponseBody reject(
+      Client client, String property, int limit, List<MultiReadOp> ops) {
+    log.warn(
+        "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={} session=0x{} client={}",
+        property,
+        limit,
+        ops.size(),
+        client.hexId(),
+        client.peer());
+    return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
+  }
+
+  private static Lookup lookUp(MultiReadOp op, Client client) {
+    Znode node = client.image().find(op.path());
+    if (node == null) {
+      return new Lookup(op, null, KeeperError.NO_NODE);
     }
-    client.countRead(request.path(), 0);
-    Reads.watchChildren(client, request.path(), request.watch());
-    return new GetChildren.Response(node.children().names());
+    return client.mayRead(node)
+        ? new Lookup(op, node, KeeperError.OK)
+        : new Lookup(op, null, KeeperError.NO_AUTH);
   }
 
-  private static @Nullable MultiResult check(@Nullable Znode node, Client client) {
-    return node == null || client.mayRead(node) ? null : error(KeeperError.NO_AUTH);
+  /** One operation with its znode, or with an error and no znode. */
+  private record Lookup(MultiReadOp op, @Nullable Znode node, KeeperError error) {
+    long bytes(IdentityHashMap<Znode, Long> childListBytes) {
+      if (node == null) {
+        return RESULT_BYTES;
+      }
+      return RESULT_BYTES
+          + (op instanceof GetData.Request
+              ? node.dataBytes() + Stat.BYTES
+              : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
+    }
+
+    void countAndWatch(Client client) {
+      if (node == null) {
+        return;
+      }
+      if (op instanceof GetData.Request get) {
+        client.countRead(get.path(), node.dataBytes());
+        Reads.watchData(client, get.path(), get.watch());
+      } else if (op instanceof GetChildren.Request list) {
+        client.countRead(list.path(), 0);
+        Reads.watchChildren(client, list.path(), list.watch());
+      }
+    }
+
+    MultiResult result() {
+      if (node == null) {
+        return new ErrorResult(error.code());
+      }
+      return op instanceof GetData.Request
+          ? new GetData.Response(node.data(), node.stat())
+          : new GetChildren.Response(node.children().names());
+    }
   }
 
-  private static MultiResult error(KeeperError error) {
-    return new ErrorResult(error.code());
+  /**
+   * The response. Each result is built only while it is written, so a queued response holds nothing
+   * but references into the tree. As in Apache ZooKeeper, an error is followed by the results so
+   * far.
+   */
+  private record Results(KeeperError error, List<Lookup> lookups) implements ResponseBody {
+    @Override
+    public void write(JuteWriter writer) {
+      MultiResult.writeAll(
+          new AbstractList<>() {
+            @Override
+            public MultiResult get(int index) {
+              return lookups.get(index).result();
+            }
+
+            @Override
+            public int size() {
+              return lookups.size();
+            }
+          },
+          writer);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.NullString;
 import java.util.function.Function;
 
 /** What reads have in common: the node must be there, and the client must be allowed to read it. */
@@ -10,6 +11,9 @@ final class Reads {
 
   /** Answers from a node that exists and may be read, or with the error. */
   static ResponseBody answer(Client client, String path, Function<Znode, ResponseBody> found) {
+    if (NullString.is(path)) {
+      return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+    }
     Znode node = client.image().find(path);
     if (node == null) {
       return ResponseBody.error(KeeperError.NO_NODE);

@@ -31,8 +31,8 @@ public final class RequestTable {
     handlers.put(OpCode.CHECK_WATCHES, new CheckWatchesHandler());
     handlers.put(OpCode.REMOVE_WATCHES, new RemoveWatchesHandler());
     handlers.put(OpCode.AUTH, new AuthHandler());
-    handlers.put(OpCode.SET_WATCHES, new SetWatchesHandler());
-    handlers.put(OpCode.SET_WATCHES2, new SetWatches2Handler());
+    handlers.put(OpCode.SET_WATCHES, SetWatchesHandler.V1);
+    handlers.put(OpCode.SET_WATCHES2, SetWatchesHandler.V2);
     handlers.put(OpCode.GET_EPHEMERALS, new GetEphemeralsHandler());
     handlers.put(OpCode.GET_ALL_CHILDREN_NUMBER, new GetAllChildrenNumberHandler());
     handlers.put(OpCode.ADD_WATCH, new AddWatchHandler());

@@ -1,26 +1,91 @@
 package io.castellan.server.zk.request;
 
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
-import io.castellan.zk.protocol.message.SetWatches;
+import io.castellan.zk.protocol.jute.NullString;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** setWatches (101): leaves watches again after a reconnect, and tells at once what was missed. */
-final class SetWatchesHandler implements ReadHandler<SetWatches.Request> {
+/**
+ * setWatches (101) and setWatches2 (105): restores watches after a reconnect and sends the events
+ * that the client missed.
+ *
+ * <p>Apache ZooKeeper works through the request in order, and stops with a marshalling error at a
+ * null vector or at the null path of a one-time watch. The watches before that point stay set.
+ */
+final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> {
+  /** The vectors of a request, in wire order. */
+  enum Vector {
+    DATA,
+    EXIST,
+    CHILD,
+    PERSISTENT,
+    PERSISTENT_RECURSIVE
+  }
+
+  /** The paths of one vector, or null for a null vector. */
+  record Watches(Vector vector, @Nullable List<String> paths) {}
+
+  /** A request of either version. */
+  record Request(long relativeZxid, List<Watches> watches) {}
+
+  /** The handler of setWatches. */
+  static final SetWatchesHandler V1 =
+      new SetWatchesHandler("SETW", List.of(Vector.DATA, Vector.EXIST, Vector.CHILD));
+
+  /** The handler of setWatches2. */
+  static final SetWatchesHandler V2 = new SetWatchesHandler("STW2", List.of(Vector.values()));
+
+  private final String shortName;
+  private final List<Vector> vectors;
+
+  private SetWatchesHandler(String shortName, List<Vector> vectors) {
+    this.shortName = shortName;
+    this.vectors = vectors;
+  }
+
   @Override
-  public SetWatches.Request decode(JuteReader reader) {
-    return SetWatches.Request.read(reader);
+  public Request decode(JuteReader reader) {
+    long relativeZxid = reader.readLong("relativeZxid");
+    List<Watches> watches = new ArrayList<>(vectors.size());
+    for (Vector vector : vectors) {
+      watches.add(
+          new Watches(
+              vector,
+              reader.readNullableList(
+                  "watches", Integer.BYTES, in -> in.readStringOrMarker("path"))));
+    }
+    return new Request(relativeZxid, watches);
   }
 
   @Override
   public String shortName() {
-    return "SETW";
+    return shortName;
   }
 
   @Override
-  public ResponseBody answer(SetWatches.Request request, Client client) {
+  public ResponseBody answer(Request request, Client client) {
     MissedEvents missed = new MissedEvents(client, request.relativeZxid());
-    missed.watchData(request.dataWatches());
-    missed.watchExists(request.existWatches());
-    missed.watchChildren(request.childWatches());
+    for (Watches watches : request.watches()) {
+      List<String> paths = watches.paths();
+      if (paths == null) {
+        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+      }
+      int firstNull = paths.indexOf(NullString.MARKER);
+      List<String> beforeNull = firstNull < 0 ? paths : paths.subList(0, firstNull);
+      switch (watches.vector()) {
+        case DATA -> missed.watchData(beforeNull);
+        case EXIST -> missed.watchExists(beforeNull);
+        case CHILD -> missed.watchChildren(beforeNull);
+        case PERSISTENT -> paths.forEach(path -> client.watches().addPersistent(path, client));
+        case PERSISTENT_RECURSIVE ->
+            paths.forEach(path -> client.watches().addRecursive(path, client));
+      }
+      if (firstNull >= 0 && V1.vectors.contains(watches.vector())) {
+        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+      }
+    }
     return ResponseBody.EMPTY;
   }
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.jute.NullString;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -71,6 +72,12 @@ final class SnapshotInput {
       return text;
     }
     return new String(readBytes(length, field), StandardCharsets.UTF_8);
+  }
+
+  /** Reads a string; a null one reads as {@link NullString#MARKER}. */
+  String readStringOrMarker(String field) throws IOException {
+    byte[] bytes = readBuffer(field);
+    return bytes == null ? NullString.MARKER : new String(bytes, StandardCharsets.UTF_8);
   }
 
   byte @Nullable [] readBuffer(String field) throws IOException {

@@ -183,8 +183,8 @@ public final class SnapshotReader {
     List<Acl> acl = new ArrayList<>(Math.min(Math.max(count, 0), FIRST_LIST_CAPACITY));
     for (int i = 0; i < count; i++) {
       int perms = in.readInt("perms");
-      String scheme = in.readString("scheme");
-      acl.add(new Acl(perms, new Id(scheme, in.readString("id"))));
+      String scheme = in.readStringOrMarker("scheme");
+      acl.add(new Acl(perms, new Id(scheme, in.readStringOrMarker("id"))));
     }
     return Collections.unmodifiableList(acl);
   }

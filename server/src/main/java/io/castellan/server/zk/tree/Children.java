@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Children {
   /** No children. */
-  public static final Children NONE = new Children(0, new Branch(0, new Object[0]));
+  public static final Children NONE = new Children(0, 0, new Branch(0, new Object[0]));
 
   static final int BITS = 5;
   private static final int MASK = (1 << BITS) - 1;
@@ -26,10 +26,12 @@ public final class Children {
   private static final int STOCK_ORDER_LIMIT = 96;
 
   private final int count;
+  private final int descendantCount;
   private final Branch root;
 
-  private Children(int count, Branch root) {
+  private Children(int count, int descendantCount, Branch root) {
     this.count = count;
+    this.descendantCount = descendantCount;
     this.root = root;
   }
 
@@ -40,7 +42,18 @@ public final class Children {
 
   /** A set in this form. */
   static Children of(int count, Branch root) {
-    return new Children(count, root);
+    int[] descendantCount = {0};
+    root.forEach(child -> descendantCount[0] += subtreeSize(child));
+    return new Children(count, descendantCount[0], root);
+  }
+
+  private static int subtreeSize(@Nullable Znode node) {
+    return node == null ? 0 : 1 + node.children().descendantCount;
+  }
+
+  /** How many children, grandchildren and so on there are. */
+  int descendantCount() {
+    return descendantCount;
   }
 
   /** How many there are. */
@@ -62,12 +75,12 @@ public final class Children {
     return slot == null ? null : SameHash.find((SameHash) slot, NodeName.of(path, from, until));
   }
 
-  private boolean hasNameOf(Znode wanted, int hash) {
+  private @Nullable Znode findSameName(Znode wanted, int hash) {
     Object slot = slot(hash);
     if (slot instanceof Znode node) {
-      return sameName(node, wanted);
+      return sameName(node, wanted) ? node : null;
     }
-    return slot != null && SameHash.find((SameHash) slot, wanted.nameBytes()) != null;
+    return slot == null ? null : SameHash.find((SameHash) slot, wanted.nameBytes());
   }
 
   /** The node or nodes whose names may have this hash, or null. */
@@ -93,17 +106,24 @@ public final class Children {
   /** These children and {@code node}, which takes the place of one of the same name. */
   Children with(Znode node) {
     int hash = NodeName.hash(node.nameBytes());
-    int grown = hasNameOf(node, hash) ? count : count + 1;
-    return new Children(grown, root.with(node, hash, 0));
+    Znode replaced = findSameName(node, hash);
+    return new Children(
+        replaced == null ? count + 1 : count,
+        descendantCount + subtreeSize(node) - subtreeSize(replaced),
+        root.with(node, hash, 0));
   }
 
   /** These children without the one of this node's name. */
   Children without(Znode node) {
     int hash = NodeName.hash(node.nameBytes());
-    if (!hasNameOf(node, hash)) {
+    Znode removed = findSameName(node, hash);
+    if (removed == null) {
       return this;
     }
-    return count == 1 ? NONE : new Children(count - 1, root.without(node, hash, 0));
+    return count == 1
+        ? NONE
+        : new Children(
+            count - 1, descendantCount - subtreeSize(removed), root.without(node, hash, 0));
   }
 
   /** Visits each child, in an order that is the same for equal sets of names. */
@@ -129,6 +149,13 @@ public final class Children {
       names.add(node.name());
     }
     return names;
+  }
+
+  /** The encoded size of all names with their lengths; an estimate for names that are not ASCII. */
+  public long nameListBytes() {
+    long[] bytes = {0};
+    forEach(child -> bytes[0] += Integer.BYTES + child.nameBytes().length);
+    return bytes[0];
   }
 
   /** The size to which {@code new HashSet<>(8)} has grown when it holds this many elements. */

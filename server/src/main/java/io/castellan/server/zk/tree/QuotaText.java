@@ -19,13 +19,19 @@ record QuotaText(SortedMap<String, Long> amounts) {
   private static final String COUNT = "count";
   private static final String BYTES = "bytes";
   private static final long NONE = -1;
+
+  /** Every write under a quota parses its znodes. All four amounts take less than half of this. */
+  private static final int MAX_BYTES = 512;
+
   private static final Pattern SEPARATORS = Pattern.compile("[,;]+");
 
   /** A number that cannot be read, as operators write them by hand, is as good as none. */
   static QuotaText parse(byte @Nullable [] data) {
     TreeMap<String, Long> amounts = new TreeMap<>();
     if (data != null && data.length > 0) {
-      for (String part : SEPARATORS.split(new String(data, StandardCharsets.UTF_8), -1)) {
+      for (String part :
+          SEPARATORS.split(
+              new String(data, 0, Math.min(data.length, MAX_BYTES), StandardCharsets.UTF_8), -1)) {
         String[] pair = part.split("=", 3);
         if (!pair[0].isEmpty()) {
           amounts.put(pair[0], pair.length < 2 ? NONE : number(pair[1]));

@@ -34,8 +34,17 @@ final class Quotas {
 
   static TreeImage afterCreate(TreeImage image, String path, Znode node) {
     TreeImage counted = count(image, path, 1, node.dataBytes());
-    boolean isStats = node.name().equals(STATS) && path.startsWith(TreeImage.QUOTA + "/");
-    return isStats ? recount(counted, prefixOf(path)) : counted;
+    return isStats(path) ? recount(counted, prefixOf(path)) : counted;
+  }
+
+  /** How many znodes {@link #afterCreate} visits for this path. */
+  static int recountCost(TreeImage image, String path) {
+    Znode top = isStats(path) ? image.find(prefixOf(path)) : null;
+    return top == null ? 0 : top.children().descendantCount();
+  }
+
+  private static boolean isStats(String path) {
+    return path.startsWith(TreeImage.QUOTA + "/") && path.endsWith("/" + STATS);
   }
 
   static TreeImage afterDelete(TreeImage image, String path, Znode node) {
@@ -108,10 +117,9 @@ final class Quotas {
     long[] found = new long[2];
     Znode top = prefix.isEmpty() ? null : image.find(prefix);
     if (top != null) {
-      TreeImage.forEachFrom(
-          prefix,
+      TreeImage.forEachNodeFrom(
           top,
-          (at, node) -> {
+          node -> {
             found[0]++;
             found[1] += node.dataBytes();
           });

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TreeEdit {
   private TreeImage image;
+  private long recountedNodes;
   private final List<Change> changes = new ArrayList<>(1);
 
   /** Starts at an image. */
@@ -34,6 +35,11 @@ public final class TreeEdit {
   /** The tree as it is by now. */
   public TreeImage image() {
     return image;
+  }
+
+  /** How many znodes were visited so far to compute the usage of new quotas. */
+  public long recountedNodes() {
+    return recountedNodes;
   }
 
   /** The end of the transaction. */
@@ -95,6 +101,7 @@ public final class TreeEdit {
         path,
         node);
     changes.add(new Change(Change.Kind.CREATED, path, node, newParent));
+    recountedNodes += Quotas.recountCost(image, path);
     image = Quotas.afterCreate(image, path, node);
     return true;
   }

@@ -207,8 +207,13 @@ public final class TreeImage {
 
   /** Visits every node, for those who need no paths. */
   public void forEachNode(Consumer<Znode> visitor) {
+    forEachNodeFrom(root, visitor);
+  }
+
+  /** Visits {@code top} and everything beneath it, without building their paths. */
+  static void forEachNodeFrom(Znode top, Consumer<Znode> visitor) {
     Deque<Znode> ahead = new ArrayDeque<>();
-    for (Znode node = root; node != null; node = ahead.pollLast()) {
+    for (Znode node = top; node != null; node = ahead.pollLast()) {
       visitor.accept(node);
       node.children().forEach(ahead::addLast);
     }
@@ -236,9 +241,7 @@ public final class TreeImage {
 
   /** How many nodes are beneath a node. */
   public static int countBelow(Znode top) {
-    int[] count = {-1};
-    forEachFrom("", top, (path, node) -> count[0]++);
-    return count[0];
+    return top.children().descendantCount();
   }
 
   /** The path of a path's parent: {@code /} for {@code /a}; empty for the root. */

@@ -24,7 +24,10 @@ public final class WatchTable {
   private final Map<String, Object> child = new HashMap<>();
   private int dataWatchCount;
   private int childWatchCount;
-  private int recursiveCount;
+
+  /** The number of recursive watches for each path length. */
+  private final Map<Integer, Integer> recursiveByLength = new HashMap<>();
+
   private int watchingCount;
   private ToldWatchers onTold = (type, count) -> {};
 
@@ -189,9 +192,14 @@ public final class WatchTable {
         remove(path, watcher, childTable, WatchMode.STANDARD);
       }
     }
-    if (withRecursive && recursiveCount > 0) {
+    if (withRecursive && !recursiveByLength.isEmpty() && path.length() > 1) {
       told = new HashSet<>(told);
-      for (String at = TreeImage.parentOf(path); !at.isEmpty(); at = TreeImage.parentOf(at)) {
+      for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
+        int length = Math.max(slash, 1);
+        if (!recursiveByLength.containsKey(length)) {
+          continue; // copying and hashing every ancestor would be quadratic in the depth
+        }
+        String at = path.substring(0, length);
         Object above = data.get(at);
         if (above != null) {
           for (Watcher watcher : watchers(above)) {
@@ -216,7 +224,12 @@ public final class WatchTable {
     }
     WatchedPaths watched = watcher.watched();
     boolean watchedBefore = !watched.isEmpty();
-    recursiveCount += recursive(after) - recursive(before);
+    if (recursive(after) != recursive(before)) {
+      recursiveByLength.merge(
+          path.length(),
+          recursive(after) - recursive(before),
+          (count, step) -> count + step == 0 ? null : count + step);
+    }
     if (after != 0) {
       watched.of(childTable).put(path, after);
     } else {

@@ -9,6 +9,7 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.txn.CreateContainerTxn;
 import io.castellan.zk.protocol.txn.CreateTtlTxn;
 import io.castellan.zk.protocol.txn.CreateTxn;
@@ -22,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * ensemble lane of the server that leads.
  */
 final class CreateRules {
-  private final AclRules acls;
+  private final RequestAcls acls;
   private final SessionCheck sessions;
   private final QuotaLimits quotas;
 
-  CreateRules(AclRules acls, SessionCheck sessions, QuotaLimits quotas) {
+  CreateRules(RequestAcls acls, SessionCheck sessions, QuotaLimits quotas) {
     this.acls = acls;
     this.sessions = sessions;
     this.quotas = quotas;
@@ -56,14 +57,18 @@ final class CreateRules {
     if (session != KeeperError.OK) {
       return ErrorTxn.of(session);
     }
+    if (NullString.is(askedPath)) {
+      return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
+    }
     int slash = askedPath.lastIndexOf('/');
     if (slash < 0 || askedPath.indexOf('\0') >= 0) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
-    List<Acl> acl = acls.fixUp(askedAcl, step.identities());
-    if (acl == null) {
-      return ErrorTxn.of(KeeperError.INVALID_ACL);
+    AclRules.Resolved resolved = acls.resolve(askedAcl, step);
+    if (resolved.error() != KeeperError.OK) {
+      return ErrorTxn.of(resolved.error());
     }
+    List<Acl> acl = resolved.acl();
     Znode parent = step.image().find(askedPath.substring(0, slash));
     if (parent == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.txn;
 
-import io.castellan.server.zk.auth.AclRules;
 import io.castellan.server.zk.tree.PathRules;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.message.Delete;
 import io.castellan.zk.protocol.txn.DeleteTxn;
 import io.castellan.zk.protocol.txn.ErrorTxn;
@@ -15,10 +15,10 @@ import io.castellan.zk.protocol.txn.Txn;
  * the server that leads.
  */
 final class DeleteRules {
-  private final AclRules acls;
+  private final RequestAcls acls;
   private final SessionCheck sessions;
 
-  DeleteRules(AclRules acls, SessionCheck sessions) {
+  DeleteRules(RequestAcls acls, SessionCheck sessions) {
     this.acls = acls;
     this.sessions = sessions;
   }
@@ -30,6 +30,9 @@ final class DeleteRules {
       return ErrorTxn.of(session);
     }
     String path = request.path();
+    if (NullString.is(path)) {
+      return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
+    }
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }

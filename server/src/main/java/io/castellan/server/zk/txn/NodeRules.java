@@ -6,7 +6,6 @@ import io.castellan.server.zk.tree.TreeImage;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
-import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Check;
 import io.castellan.zk.protocol.message.Reconfig;
 import io.castellan.zk.protocol.message.SetAcl;
@@ -17,7 +16,6 @@ import io.castellan.zk.protocol.txn.SetAclTxn;
 import io.castellan.zk.protocol.txn.SetDataTxn;
 import io.castellan.zk.protocol.txn.Txn;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 final class NodeRules {
   private static final int ANY_VERSION = -1;
 
-  private final AclRules acls;
+  private final RequestAcls acls;
   private final SessionCheck sessions;
   private final QuotaLimits quotas;
 
-  NodeRules(AclRules acls, SessionCheck sessions, QuotaLimits quotas) {
+  NodeRules(RequestAcls acls, SessionCheck sessions, QuotaLimits quotas) {
     this.acls = acls;
     this.sessions = sessions;
     this.quotas = quotas;
@@ -70,9 +68,9 @@ final class NodeRules {
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
     }
-    List<Acl> acl = acls.fixUp(request.acl(), step.identities());
-    if (acl == null) {
-      return ErrorTxn.of(KeeperError.INVALID_ACL);
+    AclRules.Resolved resolved = acls.resolve(request.acl(), step);
+    if (resolved.error() != KeeperError.OK) {
+      return ErrorTxn.of(resolved.error());
     }
     Znode node = step.image().find(request.path());
     if (node == null) {
@@ -84,7 +82,7 @@ final class NodeRules {
     if (!fits(request.version(), node.aversion())) {
       return ErrorTxn.of(KeeperError.BAD_VERSION);
     }
-    return new SetAclTxn(request.path(), acl, node.aversion() + 1);
+    return new SetAclTxn(request.path(), resolved.acl(), node.aversion() + 1);
   }
 
   Txn check(PlanStep step, Check.Request request) {

@@ -1,10 +1,12 @@
 package io.castellan.server.zk.txn;
 
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.zk.auth.AclRules;
 import io.castellan.server.zk.tree.TreeEdit;
 import io.castellan.server.zk.tree.TxnEffect;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.message.Check;
 import io.castellan.zk.protocol.message.Create;
 import io.castellan.zk.protocol.message.CreateSession;
@@ -24,6 +26,8 @@ import io.castellan.zk.protocol.txn.Txn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns a request into a transaction, or into the error that it fails with. Owned by the ensemble
@@ -36,19 +40,26 @@ import java.util.List;
  * forgotten.
  */
 public final class TxnPlanner {
+  private static final Logger log = LoggerFactory.getLogger(TxnPlanner.class);
+
+  /** How many znodes a multi may recount for new quotas, in addition to twice the whole tree. */
+  private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
+
   private final PlannerSettings settings;
+  private final RequestAcls acls;
   private final CreateRules creates;
   private final DeleteRules deletes;
   private final NodeRules nodes;
   private ReconfigRule reconfigs = ReconfigRule.ALONE;
 
   /**
-   * @param acls decides who may do what
+   * @param rules decides who may do what
    * @param sessions knows which sessions are alive
    */
-  public TxnPlanner(AclRules acls, SessionCheck sessions, PlannerSettings settings) {
+  public TxnPlanner(AclRules rules, SessionCheck sessions, PlannerSettings settings) {
     QuotaLimits quotas = new QuotaLimits(settings.enforceQuota());
     this.settings = settings;
+    this.acls = new RequestAcls(rules, settings.limits().maxAclExpansionBytes());
     this.creates = new CreateRules(acls, sessions, quotas);
     this.deletes = new DeleteRules(acls, sessions);
     this.nodes = new NodeRules(acls, sessions, quotas);
@@ -68,10 +79,7 @@ public final class TxnPlanner {
   public PlannedTxn plan(WriteRequest request, PendingChanges pending, long zxid, long timeMs) {
     TreeEdit edit = new TreeEdit(pending.image());
     PlanStep step = new PlanStep(request, pending, edit, zxid, timeMs);
-    Txn txn =
-        request.body() instanceof Multi.Request multi
-            ? multi(step, multi.parts())
-            : single(step, request.op(), request.body());
+    Txn txn = planOrFail(step);
     TreeEdit.Done done;
     if (hasFailed(txn)) {
       done = new TreeEdit.Done(pending.image(), List.of());
@@ -85,6 +93,32 @@ public final class TxnPlanner {
             ? new TxnDigest(TxnDigest.VERSION, done.image().digest())
             : null;
     return new PlannedTxn(new LoggedTxn(step.header(type), txn, digest), done);
+  }
+
+  /**
+   * Planning only builds a new immutable image, so an unexpected exception leaves no state behind
+   * and fails just this request, with the error that Apache ZooKeeper uses for it. Opening and
+   * closing a session must not fail: the session table would no longer match the log.
+   */
+  private Txn planOrFail(PlanStep step) {
+    WriteRequest request = step.request();
+    try {
+      return request.body() instanceof Multi.Request multi
+          ? multi(step, multi.parts())
+          : single(step, request.op(), request.body());
+    } catch (RuntimeException e) {
+      if (request.op() == OpCode.CREATE_SESSION || request.op() == OpCode.CLOSE_SESSION) {
+        throw e;
+      }
+      log.error(
+          "Failed to process a write request; the client gets a marshalling error op={} session=0x{}",
+          request.op(),
+          Long.toHexString(request.sessionId()),
+          e);
+      return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
+    } finally {
+      acls.reset();
+    }
   }
 
   private static boolean hasFailed(Txn txn) {
@@ -136,6 +170,20 @@ public final class TxnPlanner {
   }
 
   private Txn multi(PlanStep step, List<Multi.Part> parts) {
+    if (parts.size() > settings.limits().maxMultiOps()) {
+      log.warn(
+          "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={} session=0x{}",
+          ZooRequestLimits.MULTI_OPS,
+          parts.size(),
+          settings.limits().maxMultiOps(),
+          Long.toHexString(step.request().sessionId()));
+      return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
+    }
+    for (Multi.Part part : parts) {
+      if (NullString.is(part.op().path())) {
+        return ErrorTxn.of(KeeperError.MARSHALLING_ERROR); // as Apache ZooKeeper, before any check
+      }
+    }
     List<MultiTxn.Part> txns = new ArrayList<>(parts.size());
     int failed = -1;
     for (int i = 0; i < parts.size(); i++) {
@@ -145,7 +193,19 @@ public final class TxnPlanner {
         continue;
       }
       Txn txn = single(step, part.type(), part.op());
-      if (txn instanceof ErrorTxn) {
+      long maxRecountedNodes = 2L * step.image().count() + EXTRA_RECOUNTED_NODES;
+      if (step.edit().recountedNodes() > maxRecountedNodes) {
+        log.warn(
+            "Rejected a multi that creates too many quotas on large subtrees; create them in separate requests recountedNodes={} limit={} session=0x{}",
+            step.edit().recountedNodes(),
+            maxRecountedNodes,
+            Long.toHexString(step.request().sessionId()));
+        return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
+      }
+      if (txn instanceof ErrorTxn error) {
+        if (error.err() == KeeperError.MARSHALLING_ERROR.code()) {
+          return error; // a null in an ACL fails the request, not the operation
+        }
         failed = i;
         txns.add(errorPart(txn));
       } else {

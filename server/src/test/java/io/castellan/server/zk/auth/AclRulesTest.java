@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class AclRulesTest {
@@ -58,8 +60,8 @@ class AclRulesTest {
     List<Id> own = List.of(new Id("ip", "::1"), new Id("digest", "u:h"), new Id("sasl", "bob"));
     assertEquals(
         List.of(new Acl(1, new Id("digest", "u:h")), new Acl(1, new Id("sasl", "bob"))),
-        RULES.fixUp(List.of(new Acl(1, new Id("auth", "whatever"))), own));
-    assertNull(RULES.fixUp(List.of(new Acl(1, new Id("auth", ""))), own.subList(0, 1)));
+        resolve(List.of(new Acl(1, new Id("auth", "whatever"))), own));
+    assertNull(resolve(List.of(new Acl(1, new Id("auth", ""))), own.subList(0, 1)));
   }
 
   @Test
@@ -116,6 +118,11 @@ class AclRulesTest {
   }
 
   private static boolean isStored(Id id) {
-    return RULES.fixUp(List.of(new Acl(ALL, id)), List.of()) != null;
+    return resolve(List.of(new Acl(ALL, id)), List.of()) != null;
+  }
+
+  private static @Nullable List<Acl> resolve(List<Acl> requested, List<Id> identities) {
+    AclRules.Resolved resolved = RULES.resolve(requested, identities, Long.MAX_VALUE);
+    return resolved.error() == KeeperError.OK ? resolved.acl() : null;
   }
 }

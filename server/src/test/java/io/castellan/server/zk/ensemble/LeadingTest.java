@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zk.auth.AclRules;
 import io.castellan.server.zk.auth.AuthSchemes;
@@ -57,7 +58,7 @@ class LeadingTest {
                 new TxnPlanner(
                     new AclRules(true, AuthSchemes.DEFAULT),
                     check,
-                    new PlannerSettings(true, true, false)),
+                    new PlannerSettings(true, true, false, ZooRequestLimits.DEFAULT)),
             0);
     leading.begin(0);
     return leading;

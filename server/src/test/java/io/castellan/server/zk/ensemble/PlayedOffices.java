@@ -1,5 +1,6 @@
 package io.castellan.server.zk.ensemble;
 
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.zk.auth.AclRules;
 import io.castellan.server.zk.auth.AuthSchemes;
 import io.castellan.server.zk.ensemble.quorum.Roster;
@@ -23,7 +24,7 @@ record PlayedOffices(
             new TxnPlanner(
                 new AclRules(true, AuthSchemes.DEFAULT),
                 check,
-                new PlannerSettings(true, world.reconfigures, false)),
+                new PlannerSettings(true, world.reconfigures, false, ZooRequestLimits.DEFAULT)),
         world.simulation.nowMs());
   }
 

@@ -2,6 +2,7 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZooFlush;
+import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
@@ -119,7 +120,14 @@ final class DrivenServer implements SessionEnd {
         new Clients(
             ensemble,
             new ClientSettings(
-                2 * TICK_MS, 20 * TICK_MS, 10_000, acls, List.of(), throttle, LocalSessions.OFF),
+                2 * TICK_MS,
+                20 * TICK_MS,
+                10_000,
+                acls,
+                List.of(),
+                throttle,
+                LocalSessions.OFF,
+                ZooRequestLimits.DEFAULT),
             new SessionIds(1, clock.wallClockMs()));
     told = clients;
     ensemble.start();

@@ -34,6 +34,12 @@ public record Acl(int perms, Id id) {
     return reader.readList("acl", MIN_BYTES, Acl::read);
   }
 
+  /** Reads the list of a transaction; Apache ZooKeeper applies a null one as {@link #OPEN}. */
+  public static List<Acl> readStoredList(JuteReader reader) {
+    List<Acl> acl = reader.readNullableList("acl", MIN_BYTES, Acl::read);
+    return acl == null ? OPEN : acl;
+  }
+
   /** Writes a list. */
   public static void writeList(List<Acl> acl, JuteWriter writer) {
     writer.writeList(acl, Acl::write);

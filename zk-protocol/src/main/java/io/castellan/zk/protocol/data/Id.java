@@ -2,6 +2,7 @@ package io.castellan.zk.protocol.data;
 
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.jute.NullString;
 
 /**
  * An identity: who someone is under one authentication scheme.
@@ -19,9 +20,9 @@ public record Id(String scheme, String id) {
   /** Whoever sends the request; a server replaces it by the identities of the connection. */
   public static final Id AUTH = new Id("auth", "");
 
-  /** Reads an identity. */
+  /** Reads an identity; a null scheme or id reads as {@link NullString#MARKER}. */
   public static Id read(JuteReader reader) {
-    return new Id(reader.readString("scheme"), reader.readString("id"));
+    return new Id(reader.readStringOrMarker("scheme"), reader.readStringOrMarker("id"));
   }
 
   /** Writes this identity. */

@@ -90,6 +90,12 @@ public final class JuteReader {
     return value;
   }
 
+  /** Reads a string; a null one reads as {@link NullString#MARKER}. */
+  public String readStringOrMarker(String field) {
+    String value = readNullableString(field);
+    return value == null ? NullString.MARKER : value;
+  }
+
   /** Reads a string or null. Bytes that are not UTF-8 become U+FFFD. */
   public @Nullable String readNullableString(String field) {
     int length = readLength(field);
@@ -128,8 +134,7 @@ public final class JuteReader {
   }
 
   /**
-   * Reads a vector; a null one reads as empty, because no field whose elements matter tells the two
-   * apart.
+   * Reads a vector; a null one reads as empty.
    *
    * @param minElementBytes the least number of bytes that one element takes, by which the count is
    *     judged before it is believed

@@ -45,9 +45,9 @@ public final class JuteWriter {
     buf.writeLong(value);
   }
 
-  /** Writes a string or null. */
+  /** Writes a string; {@code null} and {@link NullString#MARKER} are written as a null string. */
   public void writeString(@Nullable String value) {
-    if (value == null) {
+    if (value == null || NullString.is(value)) {
       buf.writeInt(NULL_LENGTH);
       return;
     }

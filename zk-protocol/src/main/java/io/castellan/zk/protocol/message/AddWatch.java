@@ -16,7 +16,7 @@ public final class AddWatch {
   public record Request(String path, int mode) {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
-      return new Request(reader.readString("path"), reader.readInt("mode"));
+      return new Request(reader.readStringOrMarker("path"), reader.readInt("mode"));
     }
 
     /** Writes this request. */

@@ -19,7 +19,7 @@ public final class Auth {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
-          reader.readInt("type"), reader.readString("scheme"), reader.readBuffer("auth"));
+          reader.readInt("type"), reader.readStringOrMarker("scheme"), reader.readBuffer("auth"));
     }
 
     /** Writes this request. */

@@ -16,7 +16,7 @@ public final class CheckWatches {
   public record Request(String path, int type) {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
-      return new Request(reader.readString("path"), reader.readInt("type"));
+      return new Request(reader.readStringOrMarker("path"), reader.readInt("type"));
     }
 
     /** Writes this request. */

@@ -26,7 +26,7 @@ public final class Create {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
-          reader.readString("path"),
+          reader.readStringOrMarker("path"),
           reader.readBuffer("data"),
           Acl.readList(reader),
           reader.readInt("flags"));

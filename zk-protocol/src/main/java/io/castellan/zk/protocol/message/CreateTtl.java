@@ -27,7 +27,7 @@ public final class CreateTtl {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
-          reader.readString("path"),
+          reader.readStringOrMarker("path"),
           reader.readBuffer("data"),
           Acl.readList(reader),
           reader.readInt("flags"),

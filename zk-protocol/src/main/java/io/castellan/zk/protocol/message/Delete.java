@@ -16,7 +16,7 @@ public final class Delete {
   public record Request(String path, int version) implements MultiOp {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
-      return new Request(reader.readString("path"), reader.readInt("version"));
+      return new Request(reader.readStringOrMarker("path"), reader.readInt("version"));
     }
 
     @Override

@@ -18,7 +18,7 @@ public final class GetData {
   public record Request(String path, boolean watch) implements MultiReadOp {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
-      return new Request(reader.readString("path"), reader.readBoolean("watch"));
+      return new Request(reader.readStringOrMarker("path"), reader.readBoolean("watch"));
     }
 
     @Override

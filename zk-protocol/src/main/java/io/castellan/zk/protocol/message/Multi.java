@@ -2,6 +2,7 @@ package io.castellan.zk.protocol.message;
 
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -71,7 +72,7 @@ public final class Multi {
   private static Part readPart(int type, JuteReader reader) {
     @Nullable OpCode op = OpCode.fromCode(type);
     if (op == OpCode.CREATE || op == OpCode.CREATE2 || op == OpCode.CREATE_CONTAINER) {
-      return create(op, Create.Request.read(reader));
+      return create(op, readCreate(reader));
     } else if (op == OpCode.CREATE_TTL) {
       return createTtl(CreateTtl.Request.read(reader));
     } else if (op == OpCode.DELETE) {
@@ -82,6 +83,17 @@ public final class Multi {
       return new Part(op, Check.Request.read(reader));
     }
     throw JuteException.of("multi type", type, "1, 2, 5, 13, 15, 19 or 21");
+  }
+
+  /** In a multi, Apache ZooKeeper cannot decode a create with a null ACL, except a createTTL. */
+  private static Create.Request readCreate(JuteReader reader) {
+    String path = reader.readStringOrMarker("path");
+    byte @Nullable [] data = reader.readBuffer("data");
+    List<Acl> acl = reader.readNullableList("acl", Acl.MIN_BYTES, Acl::read);
+    if (acl == null) {
+      throw JuteException.of("multi create acl count", -1, ">= 0");
+    }
+    return new Create.Request(path, data, acl, reader.readInt("flags"));
   }
 
   /**

@@ -21,7 +21,7 @@ public final class SetAcl {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
-          reader.readString("path"), Acl.readList(reader), reader.readInt("version"));
+          reader.readStringOrMarker("path"), Acl.readList(reader), reader.readInt("version"));
     }
 
     /** Writes this request. */

@@ -20,7 +20,7 @@ public final class SetData {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
-          reader.readString("path"), reader.readBuffer("data"), reader.readInt("version"));
+          reader.readStringOrMarker("path"), reader.readBuffer("data"), reader.readInt("version"));
     }
 
     @Override

@@ -15,7 +15,7 @@ public final class Sync {
   public record Request(String path) {
     /** Reads a request. */
     public static Request read(JuteReader reader) {
-      return new Request(reader.readString("path"));
+      return new Request(reader.readStringOrMarker("path"));
     }
 
     /** Writes this request. */
@@ -32,7 +32,7 @@ public final class Sync {
   public record Response(String path) {
     /** Reads a response. */
     public static Response read(JuteReader reader) {
-      return new Response(reader.readString("path"));
+      return new Response(reader.readStringOrMarker("path"));
     }
 
     /** Writes this response. */

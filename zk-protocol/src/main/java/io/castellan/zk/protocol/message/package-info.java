@@ -7,8 +7,9 @@
  *
  * <p>Records hold what was on the wire and judge nothing but the form: a path may be malformed,
  * flags may be unknown; the handlers answer that with the error codes of the protocol. A null
- * vector reads as an empty one. Bytes that follow a complete record are ignored, as stock does;
- * newer peers may append fields.
+ * vector reads as an empty one. Where Apache ZooKeeper gives a null string a result other than a
+ * decoding error, it reads as {@link io.castellan.zk.protocol.jute.NullString#MARKER}. Bytes that
+ * follow a complete record are ignored, as stock does; newer peers may append fields.
  *
  * <p>Arrays in records are shared, not copied: a message is written once and then only read.
  */

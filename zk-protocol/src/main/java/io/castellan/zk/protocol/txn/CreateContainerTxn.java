@@ -21,7 +21,7 @@ public record CreateContainerTxn(
     return new CreateContainerTxn(
         reader.readString("path"),
         reader.readBuffer("data"),
-        Acl.readList(reader),
+        Acl.readStoredList(reader),
         reader.readInt("parentCVersion"));
   }
 

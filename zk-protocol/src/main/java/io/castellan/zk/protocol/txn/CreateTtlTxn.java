@@ -23,7 +23,7 @@ public record CreateTtlTxn(
     return new CreateTtlTxn(
         reader.readString("path"),
         reader.readBuffer("data"),
-        Acl.readList(reader),
+        Acl.readStoredList(reader),
         reader.readInt("parentCVersion"),
         reader.readLong("ttl"));
   }

@@ -26,7 +26,7 @@ public record CreateTxn(
     return new CreateTxn(
         reader.readString("path"),
         reader.readBuffer("data"),
-        Acl.readList(reader),
+        Acl.readStoredList(reader),
         reader.readBoolean("ephemeral"),
         reader.remaining() >= Integer.BYTES ? reader.readInt("parentCVersion") : ONE_MORE);
   }

@@ -16,7 +16,7 @@ public record SetAclTxn(String path, List<Acl> acl, int version) implements Txn 
   /** Reads the record. */
   public static SetAclTxn read(JuteReader reader) {
     return new SetAclTxn(
-        reader.readString("path"), Acl.readList(reader), reader.readInt("version"));
+        reader.readString("path"), Acl.readStoredList(reader), reader.readInt("version"));
   }
 
   @Override

@@ -1,0 +1,58 @@
+package io.castellan.server.zk.auth;
+
+import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Caches permission checks against long ACLs, so that a request that names the same znode many
+ * times scans its ACL once. The cache keeps the ACLs alive, so its owner clears it after each batch
+ * of work. Owned by one thread.
+ */
+public final class AclCache {
+  /** Up to this many pairs of ACL entry and identity, a scan is cheaper than a lookup. */
+  private static final int MAX_UNCACHED_PAIRS = 16;
+
+  private final AclRules rules;
+  private Map<Key, Boolean> decisions = new HashMap<>();
+
+  /** Both lists are immutable and compared by reference: comparing their contents is a scan. */
+  private record Key(List<Acl> acl, Permission wanted, List<Id> identities) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key
+          && key.acl == acl
+          && key.wanted == wanted
+          && key.identities == identities;
+    }
+
+    @Override
+    public int hashCode() {
+      return System.identityHashCode(acl) ^ System.identityHashCode(identities) ^ wanted.bit();
+    }
+  }
+
+  /** An empty cache of the decisions of these rules. */
+  public AclCache(AclRules rules) {
+    this.rules = rules;
+  }
+
+  /** See {@link AclRules#allows}. */
+  public boolean allows(List<Acl> acl, Permission wanted, List<Id> identities) {
+    if ((long) acl.size() * Math.max(1, identities.size()) <= MAX_UNCACHED_PAIRS) {
+      return rules.allows(acl, wanted, identities);
+    }
+    return decisions.computeIfAbsent(
+        new Key(acl, wanted, identities), key -> rules.allows(acl, wanted, identities));
+  }
+
+  /** Drops all decisions. */
+  public void clear() {
+    if (!decisions.isEmpty()) {
+      decisions = new HashMap<>();
+    }
+  }
+}
