@@ -316,7 +316,8 @@ public final class Segment {
 
   /** Where to begin to look for the batch that holds an offset: the start of some batch. */
   int positionOf(long offset) {
-    return Math.min(indexes.offsets().lookup(offset), size);
+    int position = indexes.offsets().lookup(offset);
+    return position >= 0 && position < size ? position : 0; // index entries have no checksum
   }
 
   AbortedTxnIndex txnIndex() {
@@ -504,7 +505,7 @@ public final class Segment {
    * @return the calling thread's cursor on that batch, or null if there is none
    */
   @Nullable BatchCursor find(long offset, int until) {
-    return findFrom(Math.min(indexes.offsets().lookup(offset), until), offset, until);
+    return findFrom(positionOf(offset), offset, until);
   }
 
   /** As {@link #find}, from the start of a batch that is not after the one looked for. */
@@ -516,13 +517,25 @@ public final class Segment {
     try {
       while (cursor.next()) {
         if (cursor.lastOffset() >= offset) {
-          return cursor;
+          boolean overshot = cursor.position() == from && cursor.baseOffset() > offset;
+          return overshot && isIndexed(from, offset) ? findFrom(0, offset, until) : cursor;
         }
       }
-      return null;
+      return cursor.end() < until && isIndexed(from, offset) ? findFrom(0, offset, until) : null;
     } catch (InvalidRecordException e) {
+      if (isIndexed(from, offset)) {
+        return findFrom(0, offset, until);
+      }
       throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Whether a search began at an index entry. If such a search goes wrong, the entry may be
+   * damaged, and the search is repeated from the start of the segment.
+   */
+  private boolean isIndexed(int position, long offset) {
+    return position > 0 && position == positionOf(offset);
   }
 
   /** Cuts what is not a batch off the end. The indexes know nothing of it. */
