@@ -1,9 +1,10 @@
 package io.castellan.server.http;
 
+import io.castellan.server.net.InputEvent;
+import io.castellan.server.net.RequestGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.DefaultFileRegion;
@@ -50,12 +51,21 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   /** What stock tells browsers: to come by TLS only, for a day. */
   private static final String STRICT_TRANSPORT = "max-age=86400; includeSubDomains";
 
+  /**
+   * How much input is decoded at a time outside a body. It holds fewer requests than the 128 that
+   * the codec lets wait for a response.
+   */
+  private static final int HEAD_CHUNK_BYTES = 512;
+
   private final Channel channel;
+  private final RequestGate gate;
   private final HttpService service;
   private @Nullable HttpCall current;
   private @Nullable HttpBody body;
   private boolean bodyEnded;
   private boolean storing;
+  private boolean inputDrained;
+  private boolean closing;
 
   /** The answer waits for a client that does not read. */
   private boolean answering;
@@ -65,6 +75,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   HttpConnection(Channel channel, HttpService service) {
     this.channel = channel;
     this.service = service;
+    this.gate = new RequestGate(channel, this::nextChunkBytes);
+  }
+
+  RequestGate gate() {
+    return gate;
+  }
+
+  private int nextChunkBytes(ByteBuf input) {
+    return body == null ? Math.min(HEAD_CHUNK_BYTES, input.readableBytes()) : input.readableBytes();
   }
 
   /** The subject of the certificate that the client has shown; null for none. */
@@ -108,11 +127,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         ReferenceCountUtil.release(message);
       }
     }
-    channel.config().setAutoRead(!isBusy());
+    gate.setPaused(isBusy());
+    if (inputDrained && !isBusy()) {
+      close(); // all is answered, or the last request is incomplete
+    }
+  }
+
+  private void close() {
+    closing = true;
+    gate.closeAfterWrites();
   }
 
   private boolean isBusy() {
-    return storing || (current != null && body == null);
+    return closing || storing || (current != null && body == null);
   }
 
   private void onRequest(HttpRequest request) {
@@ -136,7 +163,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
     HttpUtil.setContentLength(response, 0);
     HttpUtil.setKeepAlive(response, false);
-    channel.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+    channel.write(response);
+    close();
   }
 
   private void onContent(HttpContent content) {
@@ -264,8 +292,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         done -> {
           answering = false;
           call.end();
-          if (!done.isSuccess() || !keepAlive) {
+          if (!done.isSuccess()) {
             channel.close();
+          } else if (!keepAlive) {
+            close();
           } else if (current == call) {
             current = null;
             pump();
@@ -297,6 +327,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     boolean waitsForClient = current == null || body != null || answering;
     if (event instanceof IdleStateEvent && waitsForClient) {
       channel.close();
+    } else if (event == InputEvent.DRAINED) {
+      inputDrained = true;
+      pump();
     }
   }
 

@@ -61,13 +61,17 @@ public final class HttpListener implements AutoCloseable {
                 if (tls != null) {
                   tls.prepare(channel, Handshake.IGNORED);
                 }
+                HttpConnection connection = new HttpConnection(channel, service);
                 channel
                     .pipeline()
                     // Bytes that the client takes of a long answer are signs of life too.
-                    .addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS))
+                    .addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
+                connection.gate().install(tls != null);
+                channel
+                    .pipeline()
                     .addLast(new HttpServerCodec())
                     .addLast(new ChunkedWriteHandler())
-                    .addLast(new HttpConnection(channel, service));
+                    .addLast(connection);
               }
             }));
   }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka;
 
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.AcceptGate;
+import io.castellan.server.net.DescriptorBudget.Priority;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.util.List;
@@ -187,6 +188,11 @@ public final class ConnectionLimits {
           count.get(),
           total.get());
       return UNTIL_OPENED;
+    }
+
+    @Override
+    public Priority priority() {
+      return isExempt(settings) ? Priority.INTER_BROKER : Priority.CLIENT;
     }
 
     private boolean isFull() {

@@ -40,6 +40,10 @@ final class EarlyRequests {
     return frames.size() == 1;
   }
 
+  boolean isEmpty() {
+    return frames.isEmpty();
+  }
+
   /** The next frame in order, or null. */
   @Nullable ByteBuf next() {
     return frames.poll();

@@ -9,8 +9,10 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.QuotaKey;
+import io.castellan.server.net.InputEvent;
 import io.castellan.server.net.Reply;
 import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.net.RequestGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +24,7 @@ import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
@@ -43,6 +46,15 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * are told otherwise; the bound is what keeps a flood from filling the memory with requests.
    */
   static final int MAX_OUTSTANDING = 16;
+
+  /**
+   * The same for Produce requests. Their responses are small, and the more of them a lane finds at
+   * once, the fewer writes they take.
+   */
+  private static final int MAX_OUTSTANDING_PRODUCE = 256;
+
+  /** What any other request weighs, where a Produce request weighs 1. */
+  private static final int WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
   /**
    * How many bytes of unanswered requests stop the reading, since one of them may be as large as
@@ -68,6 +80,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final CloseHooks closeHooks = new CloseHooks();
   private final ReadBurst burst = new ReadBurst();
   private final Opening opening;
+  private final RebalanceWaits rebalances;
+  private boolean inputDrained;
 
   /** Null once the broker answers clients. */
   private @Nullable EarlyRequests early;
@@ -84,18 +98,33 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       ApiTable table,
       Codecs codecs,
       Authentication authentication,
-      ReplyQueue replies,
+      RequestGate gate,
+      Executor eventLoop,
       Reception reception) {
     this.table = table;
     this.codecs = codecs;
     this.authentication = authentication;
-    this.replies = replies;
+    this.replies =
+        new ReplyQueue(
+            gate,
+            MAX_OUTSTANDING_PRODUCE,
+            MAX_OUTSTANDING_BYTES,
+            KafkaConnection::memoryBytes,
+            frame -> ((OutboundFrame) frame).release(),
+            eventLoop);
+    this.rebalances = new RebalanceWaits(codecs);
     this.reception = reception;
     this.budget = reception.budget();
     this.opening = reception.opening();
     this.work = new ClientWork(reception.quotas());
     this.pauses = new ReadingPauses(replies);
     this.early = opening.isOpen() ? null : new EarlyRequests();
+  }
+
+  /** Records in a response stay in their files until they are sent. */
+  private static int memoryBytes(Object response) {
+    ByteBuf whole = ((OutboundFrame) response).whole();
+    return whole == null ? 0 : whole.readableBytes();
   }
 
   @Override
@@ -174,6 +203,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       channelRead(ctx, frame);
     }
     channelReadComplete(ctx);
+    if (inputDrained) {
+      replies.onInputDrained();
+    }
   }
 
   private <Q extends Record, R extends Record> void dispatch(
@@ -200,7 +232,17 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     Q request;
     try {
-      request = codecs.of(handler.requestType(), header.apiVersion()).read(frame);
+      request = context.decode(codecs.of(handler.requestType(), header.apiVersion()));
+    } catch (RequestRejectedException e) {
+      context.releaseFrame();
+      refused |=
+          Rejections.reject(
+              context,
+              e,
+              codecs.of(handler.responseType(), header.apiVersion()),
+              ctx.alloc(),
+              replies.next());
+      return;
     } catch (DecodeException bad) {
       context.releaseFrame();
       refuse("%s v%d: %s".formatted(header.apiKey(), header.apiVersion(), bad.getMessage()));
@@ -211,12 +253,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       context.runsOn(kind.software());
     }
     Codec<R> codec = codecs.of(handler.responseType(), header.apiVersion());
+    Reply reply = replies.next(context.weightBytes(), counted ? 1 : WEIGHT);
+    rebalances.onRequest(ctx.channel(), header, request, reply);
     PendingAnswer<R> answer =
         new PendingAnswer<>(
             context,
             codec,
             ctx.alloc(),
-            replies.next(requestBytes),
+            reply,
             times.of(request),
             ms -> hold(ctx, context.heldBy(), ms));
     try {
@@ -390,8 +434,17 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    // A fetch that waits for data is no idle connection, however long it waits.
-    if (event instanceof IdleStateEvent && replies.outstanding() == 0) {
+    if (event == InputEvent.CLOSED) {
+      closeHooks.onInputClosed();
+      rebalances.onInputClosed(ctx.channel());
+    } else if (event == InputEvent.DRAINED) {
+      inputDrained = true;
+      if (early == null || early.isEmpty()) {
+        replies.onInputDrained();
+      }
+    } else if (event instanceof IdleStateEvent
+        && (replies.outstanding() == 0 || !ctx.channel().isWritable())) {
+      // A fetch that waits for data is not idle; a client that has stopped reading is.
       log.debug("idle connection closed peer={}", identity().peer());
       ctx.close();
     }

@@ -3,13 +3,13 @@ package io.castellan.server.kafka;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.AcceptGate;
 import io.castellan.server.net.Cork;
+import io.castellan.server.net.Framing;
 import io.castellan.server.net.Listener;
-import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.net.RequestGate;
 import io.castellan.server.net.Transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -135,12 +135,8 @@ public final class KafkaListener implements AutoCloseable {
     } else {
       Cork.fit(channel);
     }
-    ReplyQueue replies =
-        new ReplyQueue(
-            channel,
-            KafkaConnection.MAX_OUTSTANDING,
-            KafkaConnection.MAX_OUTSTANDING_BYTES,
-            KafkaListener::discard);
+    RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(1));
+    gate.install(guard.tls() != null);
     channel
         .pipeline()
         .addLast(
@@ -148,11 +144,8 @@ public final class KafkaListener implements AutoCloseable {
                 () -> authentication.maxFrameBytes(settings.maxRequestBytes()),
                 reception.unfinished()),
             new KafkaFrameEncoder(guard.tls() != null),
-            new KafkaConnection(table, codecs, authentication, replies, reception));
-  }
-
-  private static void discard(Object frame) {
-    ((OutboundFrame) frame).release();
+            new KafkaConnection(
+                table, codecs, authentication, gate, channel.eventLoop(), reception));
   }
 
   /** Serve the connections that wait, and all that come; nothing more when it does already. */

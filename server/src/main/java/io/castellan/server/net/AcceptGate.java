@@ -13,6 +13,20 @@ public interface AcceptGate {
   /** Accepts whatever comes. */
   AcceptGate OPEN = connection -> 0;
 
+  /** Accepts whatever comes, even when clients have used up their file descriptors. */
+  AcceptGate QUORUM =
+      new AcceptGate() {
+        @Override
+        public long onAccepted(Channel connection) {
+          return 0;
+        }
+
+        @Override
+        public DescriptorBudget.Priority priority() {
+          return DescriptorBudget.Priority.QUORUM;
+        }
+      };
+
   /**
    * A connection has been accepted; it has no pipeline yet.
    *
@@ -20,4 +34,9 @@ public interface AcceptGate {
    *     the system's queue
    */
   long onAccepted(Channel connection);
+
+  /** The rank of the listener's connections when file descriptors run short. */
+  default DescriptorBudget.Priority priority() {
+    return DescriptorBudget.Priority.CLIENT;
+  }
 }

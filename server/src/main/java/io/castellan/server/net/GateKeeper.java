@@ -1,33 +1,117 @@
 package io.castellan.server.net;
 
+import io.castellan.server.net.DescriptorBudget.Priority;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Stops accepting where a gate says so: netty asks after every single connection whether the
- * listening channel still reads. Owned by the listening channel's event loop.
+ * Admits a listener's connections: closes those beyond the {@link DescriptorBudget}, and stops
+ * accepting when its {@link AcceptGate} says so or accept fails. Netty checks after every
+ * connection whether the listening channel still reads. Owned by that channel's event loop.
  */
 final class GateKeeper extends ChannelInboundHandlerAdapter {
-  private final AcceptGate gate;
+  static final long RETRY_MS = 200;
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final Logger log = LoggerFactory.getLogger(GateKeeper.class);
 
-  GateKeeper(AcceptGate gate) {
+  private final AcceptGate gate;
+  private final Supplier<DescriptorBudget> descriptors;
+  private final AtomicInteger open = new AtomicInteger();
+  private long rejected;
+  private boolean warned;
+  private long warnedNanos;
+
+  GateKeeper(AcceptGate gate, Supplier<DescriptorBudget> descriptors) {
     this.gate = gate;
+    this.descriptors = descriptors;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-    Channel listening = ctx.channel();
-    // Before the gate is asked: who opens it again from another thread must not be undone here.
-    listening.config().setAutoRead(false);
-    long waitMs = gate.onAccepted((Channel) accepted);
+    Channel connection = (Channel) accepted;
+    DescriptorBudget budget = descriptors.get();
+    if (!budget.tryAcquire(priority())) {
+      reject(ctx, connection, budget);
+      return;
+    }
+    open.incrementAndGet();
+    connection
+        .closeFuture()
+        .addListener(
+            closed -> {
+              open.decrementAndGet();
+              budget.release();
+            });
+    // Before the gate is asked, so that another thread that opens it again is not undone here.
+    ctx.channel().config().setAutoRead(false);
+    long waitMs = gate.onAccepted(connection);
     if (waitMs <= 0) {
-      listening.config().setAutoRead(true);
+      ctx.channel().config().setAutoRead(true);
     } else if (waitMs != AcceptGate.UNTIL_OPENED) {
-      ctx.executor()
-          .schedule(() -> listening.config().setAutoRead(true), waitMs, TimeUnit.MILLISECONDS);
+      acceptAgainAfter(ctx, waitMs);
     }
     ctx.fireChannelRead(accepted);
+  }
+
+  private Priority priority() {
+    Priority own = gate.priority();
+    return own != Priority.QUORUM && open.get() < DescriptorBudget.QUIET_CONNECTIONS
+        ? Priority.QUIET_LISTENER
+        : own;
+  }
+
+  private void reject(ChannelHandlerContext ctx, Channel connection, DescriptorBudget budget) {
+    rejected++;
+    if (mayWarn(ctx)) {
+      log.warn(
+          "Rejecting new connections, because the remaining file descriptors are reserved for the"
+              + " disk and the cluster. Look for a client that leaks connections, or raise the open"
+              + " file limit (ulimit -n, LimitNOFILE) listener={} peer={} listenerConnections={}"
+              + " allConnections={} openFileLimit={} rejected={}",
+          ctx.channel().localAddress(),
+          connection.remoteAddress(),
+          open.get(),
+          budget.connections(),
+          budget.processLimit(),
+          rejected);
+    }
+    connection.unsafe().closeForcibly(); // it has no event loop yet
+  }
+
+  /** The connection stays in the kernel's queue, so accepting again at once would spin. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    if (ctx.channel().config().isAutoRead()) {
+      ctx.channel().config().setAutoRead(false);
+      acceptAgainAfter(ctx, RETRY_MS);
+    }
+    if (mayWarn(ctx)) {
+      log.warn(
+          "Cannot accept connections, retrying. If file descriptors have run out, raise the open"
+              + " file limit (ulimit -n, LimitNOFILE) listener={} cause={}",
+          ctx.channel().localAddress(),
+          cause.toString());
+    }
+  }
+
+  private static void acceptAgainAfter(ChannelHandlerContext ctx, long ms) {
+    ctx.executor()
+        .schedule(() -> ctx.channel().config().setAutoRead(true), ms, TimeUnit.MILLISECONDS);
+  }
+
+  private boolean mayWarn(ChannelHandlerContext ctx) {
+    long nowNanos = ctx.executor().ticker().nanoTime();
+    if (warned && nowNanos - warnedNanos < WARNING_INTERVAL_NANOS) {
+      return false;
+    }
+    warned = true;
+    warnedNanos = nowNanos;
+    return true;
   }
 }

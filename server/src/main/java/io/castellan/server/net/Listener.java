@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -34,6 +35,13 @@ public final class Listener implements AutoCloseable {
    */
   private static final RecvByteBufAllocator RECEIVE_BUFFERS =
       new AdaptiveRecvByteBufAllocator(2048, 2048, 64 * 1024).maxMessagesPerRead(16);
+
+  /**
+   * How many connections are accepted per turn of the event loop. By default Netty's epoll takes
+   * one, so on a busy loop a new client would wait a whole turn for each connection before it.
+   */
+  private static final RecvByteBufAllocator ACCEPTS =
+      new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(64);
 
   private final Channel channel;
   private final ChannelGroup connections;
@@ -90,12 +98,13 @@ public final class Listener implements AutoCloseable {
             .channel(transport.serverChannel())
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.AUTO_READ, false)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, ACCEPTS)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, settings.keepAlive())
             .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .childOption(ChannelOption.RECVBUF_ALLOCATOR, RECEIVE_BUFFERS)
-            .handler(new GateKeeper(gate))
+            .handler(new GateKeeper(gate, DescriptorBudget::ofProcess))
             .childHandler(new ConnectionTracker(connections, transport.security(), initializer));
     if (settings.backlog() > 0) {
       bootstrap.option(ChannelOption.SO_BACKLOG, settings.backlog());

@@ -12,8 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Listens at several places, and at others when it is told so; who is connected stays. Told by one
- * thread at a time, which waits for names and ports, and so is no event loop; closed by any.
+ * A port between ZooKeeper servers. It listens at several places, and at others when it is told so;
+ * open connections stay. Told by one thread at a time, which waits for names and ports, and so is
+ * no event loop; closed by any.
  */
 public final class MovingListener implements AutoCloseable {
   private final Transport transport;
@@ -71,7 +72,11 @@ public final class MovingListener implements AutoCloseable {
         place.isUnresolved()
             ? new InetSocketAddress(InetAddress.getByName(place.getHostString()), place.getPort())
             : place;
-    listening.put(place, Listener.bind(transport, address, Listener.Settings.DEFAULT, connections));
+    Listener listener =
+        Listener.bindWaiting(
+            transport, address, Listener.Settings.DEFAULT, AcceptGate.QUORUM, connections);
+    listening.put(place, listener);
+    listener.accept();
     if (closed) {
       close(); // it was too late
     }

@@ -1,15 +1,14 @@
 package io.castellan.server.net;
 
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
-import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jctools.queues.MpscUnboundedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -21,21 +20,32 @@ import org.jspecify.annotations.Nullable;
  * the event loop but not while it reads from this connection, are collected in a queue and carried
  * over in one hop per burst, however many there are, and the channel is flushed once at its end.
  *
- * <p>It also holds the connection back: while {@code maxOutstanding} requests are unanswered, or
- * requests of {@code maxOutstandingBytes}, or the peer does not read what we send, reading from the
- * socket stops, and in the last case answers that are ready stay unencoded. So a connection can
- * never hold more than that and what one read brings, nor more than the channel's high water mark
- * and one answer in unsent bytes. Only pushed messages can grow beyond: when {@link #MAX_HELD}
- * things wait they go to the channel regardless, and a handler of the pipeline that counts bytes
- * decides how much is too much.
+ * <p>It also pauses the connection's {@link RequestGate}: while too many requests or request bytes
+ * are unanswered, while completed responses wait behind an earlier one, and while the peer does not
+ * read. In the last case completed responses stay in the queue, so the channel never holds more
+ * than its high water mark and one response. Only pushed messages can grow beyond that: when {@link
+ * #MAX_HELD} messages or {@link #MAX_HELD_BYTES} wait they go to the channel regardless, and a
+ * handler of the pipeline that counts bytes decides how much is too much.
  */
 public final class ReplyQueue {
   /** How many answers and pushed messages wait for a peer that does not read. */
   static final int MAX_HELD = 1 << 16;
 
+  /** How much memory they may hold. */
+  static final long MAX_HELD_BYTES = 8 << 20;
+
+  /** So many bytes of completed responses in the queue pause the input. */
+  static final long PAUSE_QUEUED_BYTES = 1 << 20;
+
+  /** Smaller messages are bounded by their number, which spares them an atomic update. */
+  private static final int MIN_COUNTED_BYTES = 1024;
+
   private static final int CHUNK = 16;
 
   private final Channel channel;
+  private final RequestGate gate;
+  private final ToIntFunction<Object> memoryBytes;
+  private final AtomicLong queuedBytes = new AtomicLong();
   private final int maxOutstanding;
   private final long maxOutstandingBytes;
   private final Consumer<Object> discard;
@@ -44,6 +54,9 @@ public final class ReplyQueue {
   private final MpscUnboundedArrayQueue<Object> arrivals = new MpscUnboundedArrayQueue<>(CHUNK);
   private final AtomicBoolean hopScheduled = new AtomicBoolean();
   private long outstandingBytes;
+  private int outstandingWeight;
+  private boolean inputDrained;
+  private volatile boolean closeRequested;
   private boolean paused;
   private boolean heldBack;
   private boolean closing;
@@ -51,57 +64,55 @@ public final class ReplyQueue {
   private boolean flushNeeded;
 
   /**
-   * A queue of messages that are reference counted or hold nothing.
-   *
-   * @param channel the connection
-   * @param maxOutstanding how many unanswered requests stop the reading
+   * @param gate the connection's
+   * @param maxOutstanding the total weight of unanswered requests that pauses the input
+   * @param maxOutstandingBytes their total size that pauses the input
+   * @param memoryBytes how much memory a message holds while it waits; any thread
+   * @param discard releases a message that will not be sent
    * @param pushes runs tasks on the connection's event loop that carry pushed messages over
    */
-  public ReplyQueue(Channel channel, int maxOutstanding, Executor pushes) {
-    this(channel, maxOutstanding, Long.MAX_VALUE, ReferenceCountUtil::release, pushes);
-  }
-
-  /**
-   * @param channel the connection
-   * @param maxOutstanding how many unanswered requests stop the reading
-   * @param maxOutstandingBytes how large they may be together until the reading stops
-   * @param discard releases a message that will not be sent
-   */
   public ReplyQueue(
-      Channel channel, int maxOutstanding, long maxOutstandingBytes, Consumer<Object> discard) {
-    this(channel, maxOutstanding, maxOutstandingBytes, discard, channel.eventLoop());
-  }
-
-  private ReplyQueue(
-      Channel channel,
+      RequestGate gate,
       int maxOutstanding,
       long maxOutstandingBytes,
+      ToIntFunction<Object> memoryBytes,
       Consumer<Object> discard,
       Executor pushes) {
-    this.channel = channel;
+    this.gate = gate;
+    this.channel = gate.channel();
     this.pushes = pushes;
     this.maxOutstanding = maxOutstanding;
     this.maxOutstandingBytes = maxOutstandingBytes;
+    this.memoryBytes = memoryBytes;
     this.discard = discard;
+    gate.countQueuedResponses(queuedBytes::get);
   }
 
   /** The slot of the request that was just read, of no size to speak of. On the event loop. */
   public Reply next() {
-    return next(0);
+    return next(0, 1);
   }
 
   /**
    * The slot of the request that was just read. On the event loop.
    *
    * @param requestBytes what the request holds in memory until it is answered
+   * @param weight what it counts towards {@code maxOutstanding}
    */
-  public Reply next(int requestBytes) {
-    Slot slot = new Slot(this, requestBytes);
+  public Reply next(int requestBytes, int weight) {
+    Slot slot = new Slot(this, requestBytes, weight);
     slots.addLast(slot);
     outstandingBytes += requestBytes;
+    outstandingWeight += weight;
     inReadBurst = true;
     adjustReading();
     return slot;
+  }
+
+  /** No request will follow: close the connection after the last response. On the event loop. */
+  public void onInputDrained() {
+    inputDrained = true;
+    takeArrivals();
   }
 
   /**
@@ -111,6 +122,9 @@ public final class ReplyQueue {
   public void onReadComplete() {
     inReadBurst = false;
     flush();
+    if (queuedBytes.get() > 0) {
+      gate.onBacklogChanged();
+    }
   }
 
   /**
@@ -141,6 +155,7 @@ public final class ReplyQueue {
    * answers that must come first.
    */
   public void push(Object message) {
+    count(countedBytes(message));
     arrive(message, pushes);
   }
 
@@ -191,11 +206,21 @@ public final class ReplyQueue {
     boolean read =
         !paused
             && !closing
-            && slots.size() < (heldBack ? 1 : maxOutstanding)
+            && outstandingWeight < (heldBack ? 1 : maxOutstanding)
+            && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
             && channel.isWritable();
-    if (channel.config().isAutoRead() != read) {
-      channel.config().setAutoRead(read);
+    gate.setPaused(!read);
+  }
+
+  private int countedBytes(@Nullable Object message) {
+    int bytes = message == null ? 0 : memoryBytes.applyAsInt(message);
+    return bytes < MIN_COUNTED_BYTES ? 0 : bytes;
+  }
+
+  private void count(int bytes) {
+    if (bytes != 0) {
+      queuedBytes.addAndGet(bytes);
     }
   }
 
@@ -234,11 +259,25 @@ public final class ReplyQueue {
     while (mayWrite() && (arrival = arrivals.poll()) != null) {
       take(arrival);
     }
-    flush();
+    if (inputDrained && !closing && slots.isEmpty() && arrivals.isEmpty()) {
+      closeAfterWrites();
+    }
+    adjustReading();
+    if (closeRequested && !closing) {
+      gate.closeIfStalled();
+    }
+    if (flushNeeded) {
+      flush();
+    } else {
+      gate.onBacklogChanged();
+    }
   }
 
   private boolean mayWrite() {
-    return closing || channel.isWritable() || arrivals.size() >= MAX_HELD;
+    return closing
+        || channel.isWritable()
+        || arrivals.size() >= MAX_HELD
+        || queuedBytes.get() >= MAX_HELD_BYTES;
   }
 
   private void take(Object slotOrMessage) {
@@ -246,6 +285,7 @@ public final class ReplyQueue {
       slot.onArrived();
       writeReady();
     } else {
+      count(-countedBytes(slotOrMessage));
       write(slotOrMessage);
     }
   }
@@ -259,6 +299,8 @@ public final class ReplyQueue {
     while (!closing && (head = slots.peekFirst()) != null && head.arrived) {
       slots.pollFirst();
       outstandingBytes -= head.requestBytes;
+      outstandingWeight -= head.weight;
+      count(-head.responseBytes);
       if (head.message != null) {
         write(head.message);
       }
@@ -288,7 +330,7 @@ public final class ReplyQueue {
   private void closeAfterWrites() {
     closing = true;
     flushNeeded = false;
-    channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    gate.closeAfterWrites();
   }
 
   /** One request's place in the order. */
@@ -302,13 +344,16 @@ public final class ReplyQueue {
 
     private final ReplyQueue queue;
     private final int requestBytes;
+    private final int weight;
+    private int responseBytes;
     private volatile int state;
     private @Nullable Object message;
     private boolean thenClose;
     // Owned by the event loop.
     private boolean arrived;
 
-    Slot(ReplyQueue queue, int requestBytes) {
+    Slot(ReplyQueue queue, int requestBytes, int weight) {
+      this.weight = weight;
       this.queue = queue;
       this.requestBytes = requestBytes;
     }
@@ -340,9 +385,14 @@ public final class ReplyQueue {
       }
       this.message = message;
       this.thenClose = thenClose;
+      this.responseBytes = queue.countedBytes(message);
       if (!STATE.compareAndSet(this, CLAIMED, DONE)) {
         discardMessage(message); // discarded while it was being completed
         return;
+      }
+      queue.count(responseBytes);
+      if (thenClose) {
+        queue.closeRequested = true;
       }
       queue.arrive(this, queue.channel.eventLoop());
     }

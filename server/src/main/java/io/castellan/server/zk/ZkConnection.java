@@ -1,7 +1,9 @@
 package io.castellan.server.zk;
 
+import io.castellan.server.net.InputEvent;
 import io.castellan.server.net.Reply;
 import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.net.RequestGate;
 import io.castellan.server.tls.Handshake;
 import io.castellan.server.zk.request.Client;
 import io.castellan.server.zk.request.ClientPort;
@@ -51,8 +53,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
-   * How many requests of one connection may be unanswered: enough for every client that pipelines,
-   * and few enough that their answers, a megabyte each at worst, fit into memory.
+   * How many unanswered requests of one connection pause its input. Their responses share the
+   * tree's data, and are encoded only while the client reads.
    */
   private static final int MAX_OUTSTANDING = 512;
 
@@ -79,7 +81,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   private long burstNanos;
   private long burstBytes;
 
-  ZkConnection(Channel channel, ServerRooms rooms) {
+  ZkConnection(Channel channel, RequestGate gate, ServerRooms rooms) {
     this.rooms = rooms;
     this.channel = channel;
     SocketAddress remote = channel.remoteAddress();
@@ -91,9 +93,22 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       ip = "127.0.0.1";
       peer = remote instanceof LocalAddress ? "/127.0.0.1:0" : String.valueOf(remote);
     }
-    replies = new ReplyQueue(channel, MAX_OUTSTANDING, rooms.pushes(channel.eventLoop()));
+    replies =
+        new ReplyQueue(
+            gate,
+            MAX_OUTSTANDING,
+            Long.MAX_VALUE,
+            ZkConnection::memoryBytes,
+            ReferenceCountUtil::release,
+            rooms.pushes(channel.eventLoop()));
     client = new Client(this, peer, ip, rooms.clients());
     sasl = rooms.sasl().begin();
+  }
+
+  private static int memoryBytes(Object message) {
+    return message instanceof Outgoing frame
+        ? frame.retainedBytes()
+        : ((ByteBuf) message).readableBytes();
   }
 
   private static String withoutZone(String address) {
@@ -302,6 +317,13 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     replies.onWritabilityChanged();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event == InputEvent.DRAINED) {
+      replies.onInputDrained();
+    }
   }
 
   @Override

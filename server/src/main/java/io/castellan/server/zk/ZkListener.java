@@ -1,8 +1,10 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.config.ServerLine;
+import io.castellan.server.net.Framing;
 import io.castellan.server.net.Listener;
 import io.castellan.server.net.LocalListener;
+import io.castellan.server.net.RequestGate;
 import io.castellan.server.net.Transport;
 import io.castellan.server.tls.TlsPort;
 import io.castellan.zk.protocol.net.ZkFrameDecoder;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * serves}, connections are closed at once, as by stock: their clients try another server.
  */
 final class ZkListener implements AutoCloseable {
+  /** Requests only queue up while they are decoded, so the gate need not stop after each one. */
+  private static final int REQUESTS_PER_CHUNK = 32;
+
   private final int maxFrameBytes;
   private @Nullable ClientPort plain;
   private @Nullable Listener secure;
@@ -77,10 +82,12 @@ final class ZkListener implements AutoCloseable {
           channel.close();
           return;
         }
-        ZkConnection connection = new ZkConnection(channel, rooms);
+        RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(REQUESTS_PER_CHUNK));
+        ZkConnection connection = new ZkConnection(channel, gate, rooms);
         if (tls != null) {
           tls.prepare(channel, connection);
         }
+        gate.install(tls != null);
         channel
             .pipeline()
             .addLast(ZkFrameDecoder.forServer(maxFrameBytes))

@@ -13,7 +13,8 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.net.Framing;
+import io.castellan.server.net.RequestGate;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.MockTicker;
@@ -43,17 +44,20 @@ class IdleTimerTest {
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
+    RequestGate gate = new RequestGate(connection, Framing.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
             new IdleTimer(MAX_IDLE_MS),
+            gate,
             new KafkaFrameDecoder(1000),
             new KafkaFrameEncoder(),
             new KafkaConnection(
                 table,
                 codecs,
                 new Authentication(identity, null, Clock.SYSTEM),
-                new ReplyQueue(connection, 16, 1000, frame -> ((OutboundFrame) frame).release()),
+                gate,
+                connection.eventLoop(),
                 Reception.unlimited()));
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -15,6 +16,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.local.LocalChannel;
 import io.netty.channel.local.LocalIoHandler;
+import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +27,17 @@ import org.junit.jupiter.api.Test;
 
 class ReplyQueueTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final ReplyQueue replies = new ReplyQueue(channel, 3, channel.eventLoop());
+  private final ReplyQueue replies = queue(channel, 3, Long.MAX_VALUE);
+
+  private static ReplyQueue queue(Channel channel, int maxOutstanding, long maxBytes) {
+    return new ReplyQueue(
+        new RequestGate(channel, ByteBuf::readableBytes),
+        maxOutstanding,
+        maxBytes,
+        message -> 0,
+        ReferenceCountUtil::release,
+        channel.eventLoop());
+  }
 
   @Test
   void answersInRequestOrderWhateverFinishesFirst() {
@@ -105,7 +117,7 @@ class ReplyQueueTest {
                   written.add(message);
                 }
               });
-      ReplyQueue queue = new ReplyQueue(connection, 3, connection.eventLoop());
+      ReplyQueue queue = queue(connection, 3, Long.MAX_VALUE);
       CountDownLatch allDone = new CountDownLatch(1);
       CompletableFuture<List<Reply>> asked = new CompletableFuture<>();
       Future<?> loop =
@@ -199,10 +211,10 @@ class ReplyQueueTest {
 
   @Test
   void stopsReadingWhileTheUnansweredRequestsAreTooLarge() {
-    ReplyQueue bounded = new ReplyQueue(channel, 100, 1000, message -> {});
-    Reply small = bounded.next(400);
+    ReplyQueue bounded = queue(channel, 100, 1000);
+    Reply small = bounded.next(400, 1);
     assertTrue(channel.config().isAutoRead());
-    Reply large = bounded.next(600);
+    Reply large = bounded.next(600, 1);
     assertFalse(channel.config().isAutoRead());
     large.send("large");
     assertFalse(channel.config().isAutoRead(), "it waits for the one before");

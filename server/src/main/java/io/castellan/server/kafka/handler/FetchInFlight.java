@@ -37,10 +37,11 @@ final class FetchInFlight {
   private final Traffic traffic;
   private final int minBytes;
   private final FetchReader reader;
-  private final long deadlineNanos;
+  private long deadlineNanos;
   private @Nullable FetchWait wait;
   private @Nullable ScheduledFuture<?> timer;
   private final Runnable onClosed = this::cancel;
+  private final Runnable onInputClosed = this::expire;
 
   FetchInFlight(
       PartitionLookup partitions,
@@ -91,6 +92,7 @@ final class FetchInFlight {
       return;
     }
     context.closeHooks().remove(onClosed);
+    context.closeHooks().removeWait(onInputClosed);
     if (!round.isRead() || !round.isAtHand() || needsConversion(round)) {
       Backfill backfill = Backfill.on(turns, reader.replica() != null);
       reads.execute(() -> goOnAside(round, backfill));
@@ -196,6 +198,15 @@ final class FetchInFlight {
     scope.listen(next::wake);
     if (!next.isDone()) {
       next.start();
+    }
+    context.closeHooks().addWait(onInputClosed);
+  }
+
+  /** The client has stopped sending and may be gone: respond with what there is. */
+  private void expire() {
+    deadlineNanos = System.nanoTime();
+    if (wait != null) {
+      wait.wake();
     }
   }
 

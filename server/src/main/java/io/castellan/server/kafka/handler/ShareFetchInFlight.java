@@ -46,6 +46,7 @@ final class ShareFetchInFlight {
   private final boolean committedOnly;
   private final long deadlineNanos;
   private final Runnable onClosed = this::cancel;
+  private final Runnable onInputClosed = this::endWait;
   private int maxBytes;
   private @Nullable Traffic traffic;
   private List<FetchWait.Watch> watches = new ArrayList<>();
@@ -95,6 +96,7 @@ final class ShareFetchInFlight {
    */
   void start(Map<ShareKey, List<Acknowledgement>> said) {
     context.closeHooks().add(onClosed);
+    context.closeHooks().addWait(onInputClosed);
     member.acknowledge(
         said,
         request.isRenewAck(),
@@ -176,7 +178,7 @@ final class ShareFetchInFlight {
 
   private void decide() {
     long leftNanos = deadlineNanos - System.nanoTime();
-    if (closed || found.isNews() || leftNanos <= 0) {
+    if (closed || found.isNews() || leftNanos <= 0 || context.closeHooks().isInputClosed()) {
       finish();
       return;
     }
@@ -216,12 +218,20 @@ final class ShareFetchInFlight {
   private void finish() {
     stopWaiting();
     context.closeHooks().remove(onClosed);
+    context.closeHooks().removeWait(onInputClosed);
     if (traffic != null) {
       traffic.onFetched(found.bytes());
     }
     // A member over its limit waits afterwards: the records are its own already.
     context.charge(LIMIT, (double) found.bytes());
     answer.send(found.response());
+  }
+
+  /** The client has stopped sending and may be gone: acquire no more records for it. */
+  private void endWait() {
+    if (wait != null) {
+      finish();
+    }
   }
 
   /** The connection is gone. What the member was given meanwhile goes back with its session. */

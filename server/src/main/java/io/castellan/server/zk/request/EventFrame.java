@@ -14,6 +14,11 @@ record EventFrame(WatchEvent event) implements Outgoing {
   }
 
   @Override
+  public int retainedBytes() {
+    return event.path().length();
+  }
+
+  @Override
   public void write(JuteWriter writer) {
     writer.writeInt(ReplyHeader.NOTIFICATION_XID);
     writer.writeLong(event.zxid());

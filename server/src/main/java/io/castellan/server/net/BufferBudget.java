@@ -1,0 +1,148 @@
+package io.castellan.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.util.internal.PlatformDependent;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the memory that all client connections together hold for peers that do not read.
+ * Thread-safe.
+ *
+ * <p>Backpressure bounds each connection, but not their sum. Over the budget, the connection that
+ * has gone longest without progress is closed. Connections whose responses fit into the socket's
+ * buffer never get here. A backlog shrinks without notice, so the recorded sizes are upper bounds,
+ * and a connection is measured again before it is closed.
+ */
+final class BufferBudget {
+  static final String PROPERTY = "castellan.connections.max.buffered.bytes";
+
+  /** Shared by every listener, like the direct memory that it protects. */
+  static final BufferBudget PROCESS =
+      new BufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
+
+  /** A smaller backlog is not recorded. */
+  static final int MIN_BYTES = 32 * 1024;
+
+  private static final Logger log = LoggerFactory.getLogger(BufferBudget.class);
+
+  private final long maxBytes;
+
+  /** In the order of their last progress. Guarded by this, like {@link #totalBytes}. */
+  private final Set<Account> accounts = new LinkedHashSet<>();
+
+  private long totalBytes;
+
+  BufferBudget(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * Opens the account of one connection.
+   *
+   * @param backlogBytes measures what the connection holds; called on its event loop
+   */
+  Account open(Channel channel, LongSupplier backlogBytes) {
+    return new Account(channel, backlogBytes);
+  }
+
+  private synchronized void record(Account account, long bytes) {
+    if (bytes < account.recordedBytes) {
+      accounts.remove(account);
+    }
+    totalBytes += bytes - account.recordedBytes;
+    account.recordedBytes = bytes;
+    if (bytes > 0) {
+      accounts.add(account);
+    }
+  }
+
+  /** The last connection is spared, since one response may be larger than the budget. */
+  private synchronized @Nullable Account takeOldestIfOver() {
+    if (totalBytes <= maxBytes || accounts.size() < 2) {
+      return null;
+    }
+    Account oldest = accounts.iterator().next();
+    record(oldest, 0);
+    return oldest;
+  }
+
+  private void enforce() {
+    Account oldest;
+    while ((oldest = takeOldestIfOver()) != null) {
+      oldest.evict();
+    }
+  }
+
+  /** One connection's share. Owned by its event loop. */
+  final class Account {
+    private final Channel channel;
+    private final LongSupplier backlogBytes;
+    private long measuredBytes;
+
+    /** Guarded by the budget. */
+    private long recordedBytes;
+
+    private Account(Channel channel, LongSupplier backlogBytes) {
+      this.channel = channel;
+      this.backlogBytes = backlogBytes;
+    }
+
+    /** The backlog may have changed, or the connection has closed. */
+    void update() {
+      long bytes = measure();
+      if (bytes != measuredBytes) {
+        measuredBytes = bytes;
+        record(this, bytes);
+        enforce();
+      }
+    }
+
+    private long measure() {
+      long bytes = backlogBytes.getAsLong();
+      return bytes < MIN_BYTES || !channel.isOpen() ? 0 : bytes;
+    }
+
+    /** Any thread. */
+    private void evict() {
+      if (channel.eventLoop().inEventLoop()) {
+        closeUnlessShrunk();
+        return;
+      }
+      try {
+        channel
+            .eventLoop()
+            .execute(
+                () -> {
+                  closeUnlessShrunk();
+                  enforce();
+                });
+      } catch (RejectedExecutionException eventLoopEnded) {
+        log.debug("Connection was closed with its event loop peer={}", channel.remoteAddress());
+      }
+    }
+
+    private void closeUnlessShrunk() {
+      long before = measuredBytes;
+      measuredBytes = measure();
+      if (measuredBytes == 0 || measuredBytes < before) {
+        record(this, measuredBytes);
+        return;
+      }
+      log.warn(
+          "Closing the connection that has not read its responses for longest, because all"
+              + " connections together buffer too much. Fix the client, or raise -D{} peer={}"
+              + " bufferedBytes={} limitBytes={}",
+          PROPERTY,
+          channel.remoteAddress(),
+          measuredBytes,
+          maxBytes);
+      RequestGate.abort(channel);
+    }
+  }
+}

@@ -1,0 +1,330 @@
+package io.castellan.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslHandler;
+import java.util.ArrayDeque;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a client connection's input reaches its decoder, for every protocol. It stands
+ * between TLS and the decoder and owns the channel's auto-read flag. Owned by the event loop.
+ *
+ * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read brings thousands of small
+ * requests, and after a FIN epoll reads the whole socket buffer regardless. So input is dispatched
+ * in chunks (see {@link Framing}), and the rest is held, undecoded, while the gate is paused. The
+ * socket is read only while nothing is held.
+ *
+ * <p><b>Fairness.</b> A turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link #MAX_TURN_NANOS}.
+ * The next one comes after the event loop has polled its other sockets. Every turn ends with {@code
+ * channelReadComplete}, so handlers batch per turn.
+ *
+ * <p><b>Half-close.</b> The end of input does not close the connection; see {@link InputEvent}.
+ */
+public final class RequestGate extends ChannelDuplexHandler {
+  static final int MAX_TURN_CHUNKS = 256;
+  private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** Held input up to this size is an ordinary read, and does not count as backlog. */
+  private static final int ORDINARY_HELD_BYTES = 128 * 1024;
+
+  /** A flush of this size may still be in the socket's buffer when the connection closes. */
+  private static final int LARGE_FLUSH_BYTES = 16 * 1024;
+
+  private static final long LINGER_MS = 2_000;
+
+  private final Channel channel;
+  private final Framing framing;
+  private final BufferBudget.Account account;
+  private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
+  private LongSupplier queuedResponseBytes = () -> 0;
+  private @Nullable ChannelHandlerContext context;
+  private @Nullable StallTimer stallTimer;
+  private long heldBytes;
+  private boolean paused;
+
+  private int turnChunks;
+  private long turnStartNanos;
+  private boolean turnOver;
+  private boolean turnScheduled;
+
+  private boolean inputClosed;
+  private boolean drained;
+  private boolean closing;
+  private boolean lingering;
+  private boolean flushedMuch;
+
+  /** A gate for one connection; see {@link #install}. */
+  public RequestGate(Channel channel, Framing framing) {
+    this(channel, framing, BufferBudget.PROCESS);
+  }
+
+  RequestGate(Channel channel, Framing framing, BufferBudget budget) {
+    this.channel = channel;
+    this.framing = framing;
+    this.account = budget.open(channel, this::backlogBytes);
+  }
+
+  /**
+   * Adds the gate to the end of the pipeline, and allows half-close. The decoder must follow, and
+   * the last handler must act on {@link InputEvent#DRAINED}.
+   *
+   * @param mayUseTls whether the pipeline has a TLS handler, or may get one
+   */
+  public void install(boolean mayUseTls) {
+    if (channel instanceof SocketChannel socket) {
+      socket.config().setAllowHalfClosure(true);
+    }
+    if (mayUseTls) {
+      channel.pipeline().addFirst(new TlsHalfClose());
+    }
+    channel.pipeline().addLast(this);
+  }
+
+  Channel channel() {
+    return channel;
+  }
+
+  /** Stops or resumes reading and dispatching. Held input is dispatched later, not in this call. */
+  public void setPaused(boolean pause) {
+    if (paused != pause) {
+      paused = pause;
+      proceed();
+    }
+  }
+
+  /** Discards all further input, and closes the connection once what was written is sent. */
+  public void closeAfterWrites() {
+    if (closing) {
+      return;
+    }
+    closing = true;
+    releaseHeld();
+    proceed();
+    Future<?> sent =
+        channel
+            .writeAndFlush(Unpooled.EMPTY_BUFFER)
+            .addListener(
+                done -> {
+                  if (done.isSuccess()
+                      && flushedMuch
+                      && !inputClosed
+                      && channel instanceof SocketChannel socket) {
+                    linger(socket);
+                  } else {
+                    channel.close();
+                  }
+                });
+    if (!sent.isDone()) {
+      closeIfStalled();
+    }
+  }
+
+  /**
+   * Input that arrives at a closed socket (a trailing newline, close_notify) makes the kernel reset
+   * the connection and drop what it has not sent. So wait briefly for the peer to close first.
+   */
+  private void linger(SocketChannel socket) {
+    lingering = true;
+    proceed();
+    SslHandler tls = socket.pipeline().get(SslHandler.class);
+    if (tls == null) {
+      socket.shutdownOutput();
+    } else {
+      tls.closeOutbound().addListener(done -> socket.shutdownOutput());
+    }
+    Future<?> timeout =
+        socket.eventLoop().schedule(() -> abort(socket), LINGER_MS, TimeUnit.MILLISECONDS);
+    socket.closeFuture().addListener(closed -> timeout.cancel(false));
+  }
+
+  /** The connection only waits for its last responses to be sent: do not wait forever. */
+  void closeIfStalled() {
+    if (stallTimer == null && channel.isOpen()) {
+      stallTimer = StallTimer.start(channel);
+    }
+  }
+
+  /** Counts responses that wait outside the channel's buffer as backlog too. */
+  void countQueuedResponses(LongSupplier bytes) {
+    queuedResponseBytes = bytes;
+  }
+
+  /** The size of the queued responses has changed. */
+  void onBacklogChanged() {
+    account.update();
+  }
+
+  /** Closes at once, without the close_notify that TLS would wait to send. */
+  static void abort(Channel channel) {
+    channel.unsafe().close(channel.voidPromise());
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ByteBuf input = (ByteBuf) message;
+    if (closing || !input.isReadable()) {
+      input.release();
+    } else if (!held.isEmpty() || !dispatch(ctx, input)) {
+      held.addLast(input);
+      heldBytes += input.capacity();
+      if (closing) {
+        releaseHeld();
+      }
+      proceed();
+      account.update();
+    }
+  }
+
+  /** Returns whether all of the input was passed on; if not, the caller still owns it. */
+  private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
+    while (!paused && !turnOver && !closing) {
+      int bytes = framing.nextChunkBytes(input);
+      boolean last = bytes == input.readableBytes();
+      // A request that arrives alone, the common case, costs no look at the clock.
+      boolean timed = turnChunks > 0 || !last;
+      if (timed && turnStartNanos == 0) {
+        turnStartNanos = ctx.executor().ticker().nanoTime();
+      }
+      ctx.fireChannelRead(last ? input : input.readRetainedSlice(bytes));
+      turnOver =
+          ++turnChunks >= MAX_TURN_CHUNKS
+              || (timed && ctx.executor().ticker().nanoTime() - turnStartNanos >= MAX_TURN_NANOS);
+      if (last) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    turnChunks = 0;
+    turnStartNanos = 0;
+    turnOver = false;
+    ctx.fireChannelReadComplete();
+  }
+
+  /** Reads from the socket, or schedules a turn, or neither, as the state requires. */
+  private void proceed() {
+    boolean read = lingering || (!paused && !closing && held.isEmpty());
+    if (channel.config().isAutoRead() != read) {
+      channel.config().setAutoRead(read);
+    }
+    boolean hasWork = held.isEmpty() ? inputClosed && !drained : !paused;
+    ChannelHandlerContext ctx = context;
+    if (hasWork && !closing && !turnScheduled && ctx != null) {
+      turnScheduled = true;
+      // Unlike execute(), this lets the loop poll its sockets before the task runs.
+      Future<?> unused = ctx.executor().schedule(() -> takeTurn(ctx), 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void takeTurn(ChannelHandlerContext ctx) {
+    ByteBuf input;
+    while (channel.isActive() && (input = held.pollFirst()) != null) {
+      int capacity = input.capacity();
+      if (!dispatch(ctx, input)) {
+        held.addFirst(input);
+        break;
+      }
+      heldBytes -= capacity;
+    }
+    if (closing || !channel.isActive()) {
+      closing = true;
+      releaseHeld();
+    }
+    channelReadComplete(ctx);
+    if (inputClosed && !drained && !closing && held.isEmpty()) {
+      drained = true;
+      ctx.fireUserEventTriggered(InputEvent.DRAINED);
+    }
+    turnScheduled = false;
+    proceed();
+    account.update();
+  }
+
+  /** Decoders ask for more whenever a read has completed no message, even without auto-read. */
+  @Override
+  public void read(ChannelHandlerContext ctx) {
+    if (channel.config().isAutoRead()) {
+      ctx.read();
+    }
+  }
+
+  @Override
+  public void flush(ChannelHandlerContext ctx) {
+    flushedMuch = flushedMuch || unsentBytes() >= LARGE_FLUSH_BYTES;
+    ctx.flush();
+    if (stallTimer != null) {
+      stallTimer.onFlush();
+    }
+    account.update();
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (channel.isWritable()) {
+      account.update();
+    }
+    ctx.fireChannelWritabilityChanged();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    boolean endsInput =
+        event == InputEvent.CLOSED
+            || event instanceof ChannelInputShutdownEvent
+            || (event instanceof SslCloseCompletionEvent closeNotify && closeNotify.isSuccess());
+    if (!endsInput) {
+      ctx.fireUserEventTriggered(event);
+    } else if (lingering) {
+      channel.close();
+    } else if (!inputClosed && channel.isActive()) {
+      inputClosed = true;
+      closeIfStalled();
+      ctx.fireUserEventTriggered(InputEvent.CLOSED);
+      proceed();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    closing = true;
+    releaseHeld();
+    account.update();
+    ctx.fireChannelInactive();
+  }
+
+  private void releaseHeld() {
+    held.forEach(ByteBuf::release);
+    held.clear();
+    heldBytes = 0;
+  }
+
+  private long unsentBytes() {
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    return unsent == null ? 0 : unsent.totalPendingWriteBytes();
+  }
+
+  private long backlogBytes() {
+    return unsentBytes()
+        + queuedResponseBytes.getAsLong()
+        + Math.max(0, heldBytes - ORDINARY_HELD_BYTES);
+  }
+}

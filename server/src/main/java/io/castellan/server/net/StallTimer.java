@@ -1,0 +1,71 @@
+package io.castellan.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOutboundBuffer;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Closes a connection that is half-closed or closing once it stops making progress. Nothing else
+ * would: no more input comes, and a peer that is gone is only noticed by a write. Owned by the
+ * connection's event loop.
+ */
+final class StallTimer implements Runnable {
+  /** How long the peer may leave a response unread. */
+  static final long PERIOD_MS = 60_000;
+
+  /** For how many periods the server may have nothing to send. */
+  static final int MAX_SILENT_PERIODS = 10;
+
+  private static final Logger log = LoggerFactory.getLogger(StallTimer.class);
+
+  private final Channel channel;
+  private long lastPosition;
+  private boolean flushed;
+  private int stalledPeriods;
+
+  private StallTimer(Channel channel) {
+    this.channel = channel;
+    this.lastPosition = position();
+  }
+
+  static StallTimer start(Channel channel) {
+    StallTimer timer = new StallTimer(channel);
+    Future<?> ticks =
+        channel
+            .eventLoop()
+            .scheduleWithFixedDelay(timer, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
+    channel.closeFuture().addListener(closed -> ticks.cancel(false));
+    return timer;
+  }
+
+  void onFlush() {
+    flushed = true;
+  }
+
+  @Override
+  public void run() {
+    long position = position();
+    stalledPeriods = flushed || position != lastPosition ? 0 : stalledPeriods + 1;
+    lastPosition = position;
+    flushed = false;
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    boolean unread = unsent != null && !unsent.isEmpty();
+    if (stalledPeriods >= (unread ? 1 : MAX_SILENT_PERIODS)) {
+      log.info(
+          "Closing a connection before its last response, because {} peer={} waitedMs={}",
+          unread ? "the client does not read" : "the client has closed and none is ready",
+          channel.remoteAddress(),
+          stalledPeriods * PERIOD_MS);
+      RequestGate.abort(channel);
+    }
+  }
+
+  /** A number that changes whenever the socket takes bytes. */
+  private long position() {
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    return unsent == null ? 0 : unsent.currentProgress() - unsent.totalPendingWriteBytes();
+  }
+}
