@@ -1,17 +1,24 @@
 package io.castellan.server.auth;
 
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.security.URIParameter;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One section of a JAAS file: the modules by which a server gets its keys or its users.
@@ -21,6 +28,10 @@ import org.jspecify.annotations.Nullable;
  * @param configuration the whole file, as JAAS itself wants it
  */
 public record JaasSection(String name, List<Module> modules, Configuration configuration) {
+  private static final Logger log = LoggerFactory.getLogger(JaasSection.class);
+
+  /** The warnings already logged: a file is read once for each listener and mechanism. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   /**
    * One module of a section.
@@ -62,9 +73,18 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
    * @throws IllegalArgumentException in words that tell nothing secret
    */
   public static JaasSection parse(String name, String text) {
-    List<AppConfigurationEntry> entries = JaasText.parse(text);
+    JaasText parser = JaasText.ofSection(text);
+    List<AppConfigurationEntry> entries = parser.modules();
+    if (!parser.extensions().isEmpty()) {
+      warnOnce(
+          "sasl.jaas.config: Apache Kafka would not accept this value ("
+              + String.join("; ", parser.extensions())
+              + ")");
+    }
     return new JaasSection(
-        name, entries.stream().map(JaasSection::module).toList(), JaasText.configuration(entries));
+        name,
+        entries.stream().map(JaasSection::module).toList(),
+        JaasText.configuration(any -> entries));
   }
 
   private static @Nullable Configuration configuration(@Nullable String file) throws IOException {
@@ -77,14 +97,63 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     }
     // "==file" asks the JVM to forget its other files; here it is the only one anyway.
     String text = file.startsWith("=") ? file.substring(1) : file;
-    Path path = Path.of(text);
-    URI uri = Files.exists(path) ? path.toUri() : URI.create(text);
     try {
+      URI uri = Files.exists(Path.of(text)) ? Path.of(text).toUri() : uriOf(text);
+      Configuration extended = "file".equals(uri.getScheme()) ? extended(uri) : null;
+      if (extended != null) {
+        return extended;
+      }
       return Configuration.getInstance("JavaLoginConfig", new URIParameter(uri));
+    } catch (InvalidPathException e) {
+      throw new IOException("java.security.auth.login.config: " + ConfigException.describe(e), e);
     } catch (NoSuchAlgorithmException | RuntimeException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(
           "java.security.auth.login.config: " + text + " (" + cause.getMessage() + ")", e);
+    }
+  }
+
+  private static URI uriOf(String text) {
+    if (!text.contains(":")) {
+      throw new IllegalArgumentException("no such file");
+    }
+    return URI.create(text);
+  }
+
+  /** Parses a file that the JDK would misread or reject; null for one that is left to the JDK. */
+  private static @Nullable Configuration extended(URI uri) {
+    Path file = Path.of(uri.isOpaque() ? uri.getSchemeSpecificPart() : uri.getPath());
+    if (!Files.isRegularFile(file)) {
+      return null;
+    }
+    JaasText parser = JaasText.ofFile(TextFile.read(file));
+    Map<String, List<AppConfigurationEntry>> sections;
+    try {
+      sections = parser.sections();
+    } catch (IllegalArgumentException e) {
+      if (parser.extensions().isEmpty()) {
+        return null;
+      }
+      throw e;
+    }
+    if (parser.undecodableLine() > 0) {
+      warnOnce(
+          file
+              + ": line "
+              + parser.undecodableLine()
+              + ": a name or password is not UTF-8, which JAAS files are read as, so clients may"
+              + " fail to authenticate with it. Save the file as UTF-8");
+    }
+    if (parser.extensions().isEmpty()) {
+      return null;
+    }
+    warnOnce(TextFile.differenceWarning(file, "Apache Kafka or ZooKeeper", parser.extensions()));
+    return JaasText.configuration(sections::get);
+  }
+
+  private static void warnOnce(String warning) {
+    if (WARNED.add(warning)) {
+      log.warn("{}", warning);
     }
   }
 

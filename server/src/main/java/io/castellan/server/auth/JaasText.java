@@ -1,40 +1,92 @@
 package io.castellan.server.auth;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.config.TextFile;
+import java.io.IOException;
+import java.io.StreamTokenizer;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
 import javax.security.auth.login.Configuration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The inside of a section of a JAAS file, as {@code sasl.jaas.config} has it: {@code
- * some.LoginModule required name="value" …;}.
+ * Parses JAAS text: a whole file, or the inside of one section as {@code sasl.jaas.config} has it
+ * ({@code some.LoginModule required name="value";}).
+ *
+ * <p>Between the tokens it also accepts {@code #} comments, no-break spaces and a full-width {@code
+ * =} or {@code ;}, and records each as an extension. The value of an option is never altered. Error
+ * messages never contain one.
  */
 final class JaasText {
-  /** A quoted text, a word, or one of the signs that stand for themselves. */
-  private static final Pattern TOKEN =
-      Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|([=;])|([^\\s=;\"]+)");
+  private static final Pattern PROPERTY = Pattern.compile("\\$\\{([^{}]*)}");
+  private static final Set<String> PATH_OPTIONS = Set.of("keyTab", "ticketCache");
 
-  private final Matcher tokens;
+  /** A no-break space in UTF-8, as it arrives from a properties file read as ISO-8859-1. */
+  private static final String MISREAD_SPACE = "\u00c2\u00a0";
 
-  private JaasText(String text) {
-    this.tokens = TOKEN.matcher(text);
+  private final String text;
+  private final @Nullable TextFile file;
+
+  /** The first line of each extension. */
+  private final Map<String, Integer> extensions = new LinkedHashMap<>();
+
+  private int undecodableLine;
+  private int position;
+  private int line = 1;
+
+  private JaasText(String text, @Nullable TextFile file) {
+    this.text = text;
+    this.file = file;
+  }
+
+  /** A parser for {@link #modules}. Quotes around the whole text are dropped. */
+  static JaasText ofSection(String text) {
+    String trimmed = text.trim();
+    boolean quoted =
+        (trimmed.startsWith("\"") && trimmed.endsWith(";\""))
+            || (trimmed.startsWith("'") && trimmed.endsWith(";'"));
+    JaasText parser =
+        new JaasText(quoted ? trimmed.substring(1, trimmed.length() - 1) : text, null);
+    if (quoted) {
+      parser.note("quotes around the value");
+    }
+    return parser;
+  }
+
+  /** A parser for {@link #sections}. */
+  static JaasText ofFile(TextFile file) {
+    String text = file.lines().stream().map(TextFile.Line::text).collect(Collectors.joining("\n"));
+    JaasText parser = new JaasText(text, file);
+    String encoding = file.unsupportedEncoding();
+    if (encoding != null) {
+      parser.note(encoding);
+    }
+    return parser;
   }
 
   /**
-   * Reads it.
+   * Parses the login modules of one section.
    *
-   * @throws IllegalArgumentException in words that tell nothing secret
+   * @throws IllegalArgumentException if the text is malformed
    */
-  static List<AppConfigurationEntry> parse(String text) {
-    JaasText reading = new JaasText(text);
+  List<AppConfigurationEntry> modules() {
     List<AppConfigurationEntry> entries = new ArrayList<>();
-    while (reading.tokens.find()) {
-      entries.add(reading.entry(reading.word()));
+    while (hasToken()) {
+      entries.add(module());
     }
     if (entries.isEmpty()) {
       throw new IllegalArgumentException("empty (expected: a login module)");
@@ -42,45 +94,259 @@ final class JaasText {
     return entries;
   }
 
-  private AppConfigurationEntry entry(String module) {
+  /**
+   * Parses a file.
+   *
+   * @throws IllegalArgumentException naming the line, if it is malformed
+   */
+  Map<String, List<AppConfigurationEntry>> sections() {
+    Map<String, List<AppConfigurationEntry>> sections = new HashMap<>();
+    while (hasToken()) {
+      String name = name();
+      List<AppConfigurationEntry> entries = new ArrayList<>();
+      if (sections.put(name, entries) != null) {
+        throw error("section " + name + " twice (expected: each section once)");
+      }
+      if (!accept('{')) {
+        throw error("no { after the name of a section");
+      }
+      while (!accept('}')) {
+        entries.add(module());
+      }
+      if (!accept(';')) {
+        throw error("no ; after the } of section " + name);
+      }
+    }
+    return sections;
+  }
+
+  /** What the text parsed so far has that the JDK and Apache Kafka do not accept, with lines. */
+  List<String> extensions() {
+    List<String> found = new ArrayList<>();
+    extensions.forEach((what, at) -> found.add(file == null ? what : "line " + at + ": " + what));
+    return found;
+  }
+
+  /** The first line of a file with a name or password that is not UTF-8; 0 if there is none. */
+  int undecodableLine() {
+    return undecodableLine;
+  }
+
+  private AppConfigurationEntry module() {
+    String module = name();
     LoginModuleControlFlag flag =
-        switch (next()) {
+        switch (name().toLowerCase(Locale.ROOT)) {
           case "required" -> LoginModuleControlFlag.REQUIRED;
           case "requisite" -> LoginModuleControlFlag.REQUISITE;
           case "sufficient" -> LoginModuleControlFlag.SUFFICIENT;
           case "optional" -> LoginModuleControlFlag.OPTIONAL;
-          default ->
-              throw new IllegalArgumentException("no flag after " + module + " (such as required)");
+          default -> throw error("no flag after the login module (such as required)");
         };
     Map<String, String> options = new HashMap<>();
-    for (String name = next(); !name.equals(";"); name = next()) {
-      if (!next().equals("=")) {
-        throw new IllegalArgumentException("option " + name + " of " + module + " without =");
+    while (!accept(';')) {
+      String name = asJdkReads(name());
+      if (!accept('=')) {
+        throw error("an option of " + module + " without = (or no ; after the last one)");
       }
-      options.put(name, next());
+      options.put(name, value(name));
     }
     return new AppConfigurationEntry(module, flag, options);
   }
 
-  private String next() {
-    if (!tokens.find()) {
-      throw new IllegalArgumentException("ends early (expected: ; at the end)");
+  private String name() {
+    if (!hasToken()) {
+      throw error("ends early (expected: ; at the end)");
     }
-    return word();
+    return atQuote() ? quoted() : word(false);
   }
 
-  private String word() {
-    String quoted = tokens.group(1);
-    return quoted == null ? tokens.group() : quoted.replaceAll("\\\\(.)", "$1");
+  private String value(String option) {
+    while (position < text.length() && text.charAt(position) <= ' ') {
+      advance(1);
+    }
+    // An unquoted value may begin with any character, so look past blanks only for a quote.
+    int start = position;
+    while (blankLength() > 0) {
+      position += blankLength();
+    }
+    boolean beforeQuote = atQuote();
+    position = start;
+    if (beforeQuote || (file != null && text.startsWith("/", position))) {
+      boolean unused = hasToken();
+    }
+    if (position == text.length()) {
+      throw error("ends early (expected: ; at the end)");
+    }
+    String value = atQuote() ? quoted() : word(true);
+    if (file == null) {
+      return value;
+    }
+    if (!PATH_OPTIONS.contains(option)) {
+      return expanded(asJdkReads(value));
+    }
+    if (!value.equals(file.lines().get(line - 1).readAs(UTF_8, value))) {
+      note("a path that is not UTF-8");
+    }
+    return expanded(value);
   }
 
-  /** The same as JAAS itself wants it, whatever name it is asked for. */
-  static Configuration configuration(List<AppConfigurationEntry> entries) {
-    AppConfigurationEntry[] all = entries.toArray(AppConfigurationEntry[]::new);
+  /** The JDK reads a JAAS file as UTF-8, and so do the clients that share its passwords. */
+  private String asJdkReads(String token) {
+    String read = file == null ? token : file.lines().get(line - 1).readAs(UTF_8, token);
+    if (undecodableLine == 0 && !read.equals(token)) {
+      undecodableLine = line;
+    }
+    return read;
+  }
+
+  /** Replaces {@code ${name}} by that system property, as the JDK does in a file. */
+  private String expanded(String value) {
+    return PROPERTY
+        .matcher(value)
+        .replaceAll(
+            reference -> {
+              String name = reference.group(1);
+              String property =
+                  name.isEmpty()
+                      ? null
+                      : System.getProperty(name.equals("/") ? "file.separator" : name);
+              if (property == null) {
+                throw error("a value refers to a system property that is not set");
+              }
+              return Matcher.quoteReplacement(property);
+            });
+  }
+
+  private boolean atQuote() {
+    return text.startsWith("\"", position)
+        || (text.startsWith("'", position) && text.indexOf('\'', position + 1) >= 0);
+  }
+
+  private String quoted() {
+    char quote = text.charAt(position);
+    StringBuilder value = new StringBuilder();
+    int end = position + 1;
+    while (end < text.length() && text.charAt(end) != quote) {
+      if (file != null && text.charAt(end) == '\n') {
+        break;
+      }
+      end += text.charAt(end) == '\\' && end + 1 < text.length() ? 1 : 0;
+      value.append(text.charAt(end++));
+    }
+    if (end == text.length() || text.charAt(end) != quote) {
+      throw error("a quote is not closed");
+    }
+    if (file != null && quote == '\'') {
+      note("single quotes");
+    }
+    String token = text.substring(position, end + 1);
+    advance(token.length());
+    return file == null ? value.toString() : withJdkEscapes(token);
+  }
+
+  private static String withJdkEscapes(String quoted) {
+    StreamTokenizer tokenizer = new StreamTokenizer(new StringReader(quoted));
+    try {
+      tokenizer.nextToken();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return tokenizer.sval;
+  }
+
+  private String word(boolean isValue) {
+    int start = position;
+    String delimiters = file == null ? "=;\"" : "=;\"{}/";
+    while (position < text.length()) {
+      char c = text.charAt(position);
+      if (c <= ' ' || delimiters.indexOf(isValue ? c : TextFile.halfWidth(c)) >= 0) {
+        break;
+      }
+      if (!isValue && blankLength() > 0) {
+        break;
+      }
+      position++;
+    }
+    if (position == start) {
+      throw error("unexpected " + text.charAt(position) + " (expected: a name or a value)");
+    }
+    return text.substring(start, position);
+  }
+
+  private boolean accept(char sign) {
+    if (!hasToken() || TextFile.halfWidth(text.charAt(position)) != sign) {
+      return false;
+    }
+    if (text.charAt(position++) != sign) {
+      note("full-width \"" + sign + "\"");
+    }
+    return true;
+  }
+
+  /** Skips blanks and comments, and returns whether anything follows them. */
+  private boolean hasToken() {
+    while (position < text.length()) {
+      char c = text.charAt(position);
+      if (c <= ' ') {
+        advance(1);
+      } else if (blankLength() > 0) {
+        note("no-break or other non-ASCII space");
+        advance(blankLength());
+      } else if (text.startsWith("/*", position)) {
+        int end = text.indexOf("*/", position + 2);
+        advance((end < 0 ? text.length() : end + 2) - position);
+      } else if (c == '/' || TextFile.halfWidth(c) == '#') {
+        if (c != '/') {
+          note("comment with #");
+        }
+        int end = text.indexOf('\n', position);
+        position = end < 0 ? text.length() : end;
+      } else {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The length of the blank at the position; 0 for anything else. */
+  private int blankLength() {
+    if (position == text.length()) {
+      return 0;
+    }
+    if (file == null && text.startsWith(MISREAD_SPACE, position)) {
+      return MISREAD_SPACE.length();
+    }
+    // After another non-ASCII character, this may be a byte of a misread UTF-8 letter.
+    char c = text.charAt(position);
+    boolean partOfLetter =
+        file == null && c == '\u00a0' && position > 0 && text.charAt(position - 1) >= 0x80;
+    return TextFile.isBlank(c) && !partOfLetter ? 1 : 0;
+  }
+
+  private void advance(int count) {
+    for (int i = 0; i < count; i++) {
+      line += text.charAt(position++) == '\n' ? 1 : 0;
+    }
+  }
+
+  private void note(String extension) {
+    extensions.putIfAbsent(extension, line);
+  }
+
+  private IllegalArgumentException error(String message) {
+    return new IllegalArgumentException(file == null ? message : "line " + line + ": " + message);
+  }
+
+  /** Parsed modules in the form that JAAS uses, given those of each section name. */
+  static Configuration configuration(
+      Function<String, @Nullable List<AppConfigurationEntry>> sections) {
     return new Configuration() {
       @Override
-      public AppConfigurationEntry[] getAppConfigurationEntry(String name) {
-        return all.clone();
+      public AppConfigurationEntry @Nullable [] getAppConfigurationEntry(String name) {
+        List<AppConfigurationEntry> entries = sections.apply(name);
+        return entries == null || entries.isEmpty()
+            ? null
+            : entries.toArray(AppConfigurationEntry[]::new);
       }
     };
   }

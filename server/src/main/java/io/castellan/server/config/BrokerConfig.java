@@ -1,5 +1,6 @@
 package io.castellan.server.config;
 
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ public record BrokerConfig(
     ShareGroupSettings shareGroups,
     ShareStateSettings shareState,
     ClientSettings clients) {
+  static final String PRODUCT = "Apache Kafka";
 
   /**
    * Reads a server.properties.
@@ -43,18 +45,23 @@ public record BrokerConfig(
    * @throws ConfigException in one line that names the file or the key
    */
   public static BrokerConfig load(Path file, List<String> overrides) {
-    Map<String, String> entries = PropertiesFile.read(file);
+    ConfigFile source = ConfigFile.ofKafka(file);
     for (String override : overrides) {
       int equals = override.indexOf('=');
       if (equals <= 0) {
         throw new ConfigException("--override: " + override + " (expected: key=value)");
       }
-      entries.put(override.substring(0, equals).trim(), override.substring(equals + 1));
+      source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
     try {
-      return of(entries);
+      DataLocations.settleBroker(source);
+      return ofResolved(
+          ConfigProviders.resolve(source.values(), System.getenv()),
+          source.notes(PRODUCT, DataLocations.literalChroot(source)));
     } catch (ConfigException e) {
-      throw new ConfigException(file + ": " + e.getMessage());
+      throw source.failure(String.valueOf(e.getMessage()), KeyReport::meant);
+    } catch (InvalidPathException e) {
+      throw new ConfigException(file + ": " + ConfigException.describe(e));
     }
   }
 
@@ -64,8 +71,11 @@ public record BrokerConfig(
    * @throws ConfigException in one line that names the key
    */
   public static BrokerConfig of(Map<String, String> entries) {
-    Map<String, String> resolved = ConfigProviders.resolve(entries, System.getenv());
-    Settings settings = Settings.of(ConfigTable.broker(), withBothIds(resolved));
+    return ofResolved(ConfigProviders.resolve(entries, System.getenv()), FileNotes.NONE);
+  }
+
+  private static BrokerConfig ofResolved(Map<String, String> entries, FileNotes notes) {
+    Settings settings = Settings.ofFile(ConfigTable.broker(), withBothIds(entries), notes);
     if (settings.isSet("process.roles")) {
       throw new ConfigException(
           "process.roles: "
@@ -112,6 +122,29 @@ public record BrokerConfig(
       all.put("broker.id", nodeId);
     }
     return all;
+  }
+
+  /**
+   * The same configuration with the chroot as Apache Kafka reads it, for example with a trailing
+   * comment as part of the path. Null unless that is another chroot than {@link #zooKeeper} has.
+   */
+  public @Nullable BrokerConfig withLiteralChroot() {
+    FileNotes notes = settings.notes();
+    if (notes.literalChroot() == null) {
+      return null;
+    }
+    Map<String, String> entries = new TreeMap<>(settings.originals());
+    String servers = settings.getText("zookeeper.connect").split("/", 2)[0];
+    entries.put("zookeeper.connect", servers + notes.literalChroot());
+    BrokerConfig literal =
+        ofResolved(entries, new FileNotes(notes.lines(), notes.warnings(), null));
+    boolean waits = zooKeeper.equals(zooKeeper.withoutLimit());
+    return waits ? literal.waitingForZooKeeper() : literal;
+  }
+
+  /** The cluster id in the meta.properties of the log directories; null if they are new. */
+  public @Nullable String storedClusterId() {
+    return DataLocations.stored(logs.dirs(), "cluster.id");
   }
 
   /** The same for a broker that waits for ZooKeeper for as long as it takes. */

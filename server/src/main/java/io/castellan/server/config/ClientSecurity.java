@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +35,15 @@ public record ClientSecurity(
    * @throws ConfigException in one line that names the file or the key
    */
   public static ClientSecurity read(Path file) {
-    Map<String, String> entries = PropertiesFile.read(file);
+    return read(file, warning -> {});
+  }
+
+  /** The same, with the warnings about how the file was read. */
+  public static ClientSecurity read(Path file, Consumer<String> warnings) {
+    ConfigFile source = ConfigFile.ofKafka(file);
+    source.warnings(BrokerConfig.PRODUCT).forEach(warnings);
     try {
-      return of(ConfigProviders.resolve(entries, System.getenv()));
+      return of(ConfigProviders.resolve(source.values(), System.getenv()));
     } catch (ConfigException e) {
       throw new ConfigException(file + ": " + e.getMessage());
     }

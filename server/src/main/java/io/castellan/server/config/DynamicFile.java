@@ -1,8 +1,11 @@
 package io.castellan.server.config;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +42,7 @@ public final class DynamicFile {
    * @throws ConfigException if it could not
    */
   public static Found find(Path zooCfg) {
-    return find(zooCfg, PropertiesFile.read(zooCfg));
+    return find(zooCfg, ConfigFile.ofZooKeeper(zooCfg));
   }
 
   /**
@@ -56,12 +59,55 @@ public final class DynamicFile {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic.next");
   }
 
+  /**
+   * Edits a zoo.cfg so that it names a dynamic file. The lines about the ensemble are removed; all
+   * others keep their bytes, comments included. (Apache ZooKeeper rewrites them.)
+   *
+   * @param zooCfg the contents of the file
+   * @param portInLine whether to remove the client port too, because the server line has it
+   */
+  public static byte[] pointTo(Path dynamicFile, byte[] zooCfg, boolean portInLine) {
+    TextFile text = TextFile.of(zooCfg);
+    List<TextFile.Line> kept = new ArrayList<>();
+    int next = 0;
+    for (ConfigParser.Entry entry : ConfigParser.parse(text, ValueSyntax::ofZooKeeper)) {
+      String key = entry.key();
+      boolean port = key.equals("clientPort") || key.equals("clientPortAddress");
+      if (replaces(key) || (portInLine && port)) {
+        kept.addAll(text.lines().subList(next, entry.line() - 1));
+        next = entry.lastLine();
+      }
+    }
+    kept.addAll(text.lines().subList(next, text.lines().size()));
+    if (!kept.isEmpty() && kept.get(kept.size() - 1).text().endsWith("\\")) {
+      kept.add(new TextFile.Line("", StandardCharsets.UTF_8)); // ends the continuation
+    }
+    kept.add(new TextFile.Line(KEY + "=" + escaped(dynamicFile), StandardCharsets.UTF_8));
+    return text.encode(kept);
+  }
+
+  /** In ASCII, which every reader decodes alike. */
+  private static String escaped(Path file) {
+    StringBuilder escaped = new StringBuilder();
+    String name = file.toString().replace(file.getFileSystem().getSeparator(), "/");
+    for (int i = 0; i < name.length(); i++) {
+      char c = name.charAt(i);
+      if (c < ' ' || c > '~' || c == '\\' || c == '#') {
+        escaped.append("\\u%04x".formatted((int) c));
+      } else {
+        escaped.append(c);
+      }
+    }
+    return escaped.toString();
+  }
+
   /** Whether a line of zoo.cfg goes when a dynamic file takes its place. */
-  public static boolean replaces(String key) {
+  private static boolean replaces(String key) {
     return Membership.isKeyOfEnsemble(key) || key.equals(KEY) || key.equals("peerType");
   }
 
-  static Found find(Path zooCfg, Map<String, String> entries) {
+  static Found find(Path zooCfg, ConfigFile source) {
+    Map<String, String> entries = source.values();
     String named = entries.get(KEY);
     if (named == null) {
       return new Found(Membership.of(entries), null);
@@ -74,11 +120,13 @@ public final class DynamicFile {
     }
     Path file = Path.of(named.trim());
     Path next = next(zooCfg);
-    return new Found(read(file), Files.exists(next) ? proposal(next) : null);
+    return new Found(read(file, source), Files.exists(next) ? proposal(next) : null);
   }
 
-  private static Membership read(Path file) {
-    Map<String, String> lines = PropertiesFile.read(file);
+  private static Membership read(Path file, ConfigFile namedBy) {
+    ConfigFile source = ConfigFile.ofZooKeeper(file);
+    source.warnings(ZooCfg.PRODUCT).forEach(namedBy::addWarning);
+    Map<String, String> lines = source.values();
     Membership.onlyLinesOfEnsembles(lines.keySet());
     if (lines.containsKey(VERSION)) {
       throw new ConfigException(file + ": version (expected: in the name of the file)");

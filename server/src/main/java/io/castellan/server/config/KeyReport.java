@@ -3,7 +3,9 @@ package io.castellan.server.config;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator should know about the keys that were set: those without effect, by reason, and
@@ -11,19 +13,37 @@ import java.util.Map;
  *
  * @param withoutEffect the keys of stock that change nothing here, by why
  * @param unknown one sentence for each key that no table has, with the name that was perhaps meant
+ * @param warnings about how the files were read; each line begins with the name of its file
  */
-public record KeyReport(Map<KeyEffect, List<String>> withoutEffect, List<String> unknown) {
+public record KeyReport(
+    Map<KeyEffect, List<String>> withoutEffect, List<String> unknown, List<String> warnings) {
+  /** A report without warnings. */
+  public KeyReport(Map<KeyEffect, List<String>> withoutEffect, List<String> unknown) {
+    this(withoutEffect, unknown, List.of());
+  }
+
   static KeyReport of(Settings settings, ListenerSettings listeners) {
     Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
     List<String> unknown = new ArrayList<>();
     for (String name : settings.originals().keySet()) {
       String plain = Settings.withoutListener(name);
+      String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
-      if (AuthorizerSettings.OWN_KEYS.contains(name) || ConfigProviders.isOfProviders(name)) {
+      if (isOutsideTable(name)) {
         continue; // stock's table does not know them, and its authorizer or its providers do
       }
       if (key == null) {
-        unknown.add(sentence(name, settings.table()));
+        unknown.add(settings.notes().unknownKey(name, meant(name)));
+      } else if (listener != null && !listener.equals(listener.toLowerCase(Locale.ROOT))) {
+        String meant =
+            Settings.LISTENER_PREFIX
+                + listener.toLowerCase(Locale.ROOT)
+                + name.substring(Settings.LISTENER_PREFIX.length() + listener.length());
+        unknown.add(settings.notes().unknownKey(name, meant));
+      } else if (listener != null
+          && listeners.listeners().stream()
+              .noneMatch(one -> one.name().equalsIgnoreCase(listener))) {
+        unknown.add(settings.notes().unknownKey(name, null) + ": listeners has no " + listener);
       } else if (ListenerKeys.isLoginOfNone(name)) {
         add(withoutEffect, KeyEffect.OF_NO_MECHANISM, name);
       } else if (key.effect() != KeyEffect.OBEYED) {
@@ -44,16 +64,28 @@ public record KeyReport(Map<KeyEffect, List<String>> withoutEffect, List<String>
                 add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
               }
             });
-    return new KeyReport(withoutEffect, unknown);
+    return new KeyReport(withoutEffect, unknown, settings.notes().warnings());
   }
 
   static void add(Map<KeyEffect, List<String>> withoutEffect, KeyEffect effect, String name) {
     withoutEffect.computeIfAbsent(effect, e -> new ArrayList<>()).add(name);
   }
 
-  static String sentence(String unknown, ConfigTable table) {
-    String nearest = table.nearest(unknown);
-    return "unknown key " + unknown + (nearest == null ? "" : ", perhaps " + nearest + " is meant");
+  /** The broker key that an unknown one resembles; null for a known key or if there is none. */
+  static @Nullable String meant(String name) {
+    ConfigTable table = ConfigTable.broker();
+    String plain = Settings.withoutListener(name);
+    if (isOutsideTable(name) || table.find(plain) != null) {
+      return null;
+    }
+    List<String> names = new ArrayList<>(table.names());
+    names.addAll(AuthorizerSettings.OWN_KEYS);
+    String nearest = Spelling.nearest(plain, names);
+    return nearest == null ? null : name.substring(0, name.length() - plain.length()) + nearest;
+  }
+
+  private static boolean isOutsideTable(String name) {
+    return AuthorizerSettings.OWN_KEYS.contains(name) || ConfigProviders.isOfProviders(name);
   }
 
   /** One line for each reason: {@code no effect: a, b (logs are not compacted yet)}. */

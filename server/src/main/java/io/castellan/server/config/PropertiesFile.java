@@ -1,40 +1,36 @@
 package io.castellan.server.config;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
-/** A file in Java's properties syntax, which is the syntax of both configuration files. */
+/**
+ * Java's properties syntax, exactly as Apache's servers read it. This is for text that programs
+ * write; {@link ConfigFile} reads what operators write.
+ */
 final class PropertiesFile {
-  private static final Pattern SECRET =
-      Pattern.compile("(?i)^(\\s*[\\w.]*(?:password|superDigest)\\s*[=:\\s]\\s*).*");
-
   private PropertiesFile() {}
 
   /**
-   * Reads a file; of a key that stands twice the last value counts.
+   * Reads a file as {@link #parseOrEmpty} does.
    *
-   * @return its entries, by key
    * @throws ConfigException naming the file, when it cannot be read
    */
   static Map<String, String> read(Path file) {
+    return parseOrEmpty(TextFile.read(file).bytes());
+  }
+
+  /** The entries of ISO-8859-1 text, of duplicates the last; none if the syntax is invalid. */
+  static Map<String, String> parseOrEmpty(byte[] bytes) {
     Properties properties = new Properties();
-    try (InputStream in = Files.newInputStream(file)) {
-      properties.load(in);
-    } catch (NoSuchFileException e) {
-      throw new ConfigException(file + ": no such file");
-    } catch (IOException e) {
-      throw new ConfigException(file + ": cannot be read: " + e.getMessage());
-    } catch (IllegalArgumentException e) {
-      throw new ConfigException(file + ": not in properties syntax: " + e.getMessage());
+    try {
+      properties.load(new ByteArrayInputStream(bytes));
+    } catch (IOException | IllegalArgumentException e) {
+      return new TreeMap<>();
     }
     return entries(properties);
   }
@@ -58,21 +54,5 @@ final class PropertiesFile {
     Map<String, String> entries = new TreeMap<>();
     properties.forEach((key, value) -> entries.put((String) key, (String) value));
     return entries;
-  }
-
-  /**
-   * The file as it stands, for administrators, without the values of the keys that hold secrets by
-   * the sound of their names.
-   */
-  static String textWithoutSecrets(Path file) {
-    try {
-      StringBuilder text = new StringBuilder();
-      for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
-        text.append(SECRET.matcher(line).replaceFirst("$1[hidden]")).append('\n');
-      }
-      return text.toString();
-    } catch (IOException e) {
-      throw new ConfigException(file + ": cannot be read: " + e.getMessage());
-    }
   }
 }

@@ -20,11 +20,14 @@ public final class Settings {
   private final ConfigTable table;
   private final Map<String, String> originals;
   private final Function<ConfigKey, @Nullable String> defaults;
+  private final FileNotes notes;
 
   private Settings(
       ConfigTable table,
       Map<String, String> originals,
-      Function<ConfigKey, @Nullable String> defaults) {
+      Function<ConfigKey, @Nullable String> defaults,
+      FileNotes notes) {
+    this.notes = notes;
     this.table = table;
     this.originals = Collections.unmodifiableMap(new TreeMap<>(originals));
     this.defaults = defaults;
@@ -38,7 +41,12 @@ public final class Settings {
    * @throws ConfigException naming the first key whose value is wrong
    */
   public static Settings of(ConfigTable table, Map<String, String> originals) {
-    return new Settings(table, originals, ConfigKey::defaultText);
+    return new Settings(table, originals, ConfigKey::defaultText, FileNotes.NONE);
+  }
+
+  /** The same, for values that were read from a file. */
+  static Settings ofFile(ConfigTable table, Map<String, String> originals, FileNotes notes) {
+    return new Settings(table, originals, ConfigKey::defaultText, notes);
   }
 
   /** The same, above defaults that come from elsewhere. */
@@ -46,7 +54,7 @@ public final class Settings {
       ConfigTable table,
       Map<String, String> originals,
       Function<ConfigKey, @Nullable String> defaults) {
-    return new Settings(table, originals, defaults);
+    return new Settings(table, originals, defaults, FileNotes.NONE);
   }
 
   /**
@@ -85,6 +93,10 @@ public final class Settings {
   /** What was set, as text, by key; with passwords in it. */
   public Map<String, String> originals() {
     return originals;
+  }
+
+  FileNotes notes() {
+    return notes;
   }
 
   /** The table that these values belong to. */

@@ -1,6 +1,8 @@
 package io.castellan.server.config;
 
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ public record ZooCfg(
     @Nullable Path file,
     String text,
     KeyReport report) {
+  static final String PRODUCT = "Apache ZooKeeper";
 
   /**
    * Reads a zoo.cfg, and the file of its {@code dynamicConfigFile} when it names one.
@@ -47,13 +50,16 @@ public record ZooCfg(
    * @throws ConfigException in one line that names the file or the key
    */
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
-    Map<String, String> entries = PropertiesFile.read(file);
+    ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      String text = PropertiesFile.textWithoutSecrets(file);
-      DynamicFile.Found found = DynamicFile.find(file, entries);
-      return of(entries, found, systemProperties, file, text);
+      DataLocations.settleZooKeeper(source);
+      DynamicFile.Found found = DynamicFile.find(file, source);
+      FileNotes notes = source.notes(PRODUCT, null);
+      return of(source.values(), found, systemProperties, file, source.textWithoutSecrets(), notes);
     } catch (ConfigException e) {
-      throw new ConfigException(file + ": " + e.getMessage());
+      throw source.failure(String.valueOf(e.getMessage()), ZooKeys::meant);
+    } catch (InvalidPathException e) {
+      throw new ConfigException(file + ": " + ConfigException.describe(e));
     }
   }
 
@@ -64,7 +70,7 @@ public record ZooCfg(
    */
   public static ZooCfg of(Map<String, String> entries, Map<String, String> systemProperties) {
     DynamicFile.Found found = new DynamicFile.Found(Membership.of(entries), null);
-    return of(entries, found, systemProperties, null, "");
+    return of(entries, found, systemProperties, null, "", FileNotes.NONE);
   }
 
   private static ZooCfg of(
@@ -72,8 +78,10 @@ public record ZooCfg(
       DynamicFile.Found found,
       Map<String, String> systemProperties,
       @Nullable Path file,
-      String text) {
-    ZooKeys keys = new ZooKeys(entries, systemProperties);
+      String text,
+      FileNotes notes) {
+    ZooKeys keys = new ZooKeys(entries, systemProperties, notes);
+    List<String> warnings = new ArrayList<>(notes.warnings());
     Settings settings = Settings.of(ConfigTable.zoo(), keys.values());
     List<ServerLine> servers = found.membership().servers();
     ZooDisk disk = ZooDisk.of(settings);
@@ -82,7 +90,8 @@ public record ZooCfg(
             settings,
             found.membership(),
             SpareProposal.orLater(found, disk.dataDir()),
-            disk.dataDir());
+            disk.dataDir(),
+            warnings::add);
     ZooTls tls = ZooTls.of(settings);
     return new ZooCfg(
         settings,
@@ -105,6 +114,6 @@ public record ZooCfg(
         ensemble,
         file,
         text,
-        keys.report());
+        keys.report(warnings));
   }
 }

@@ -1,9 +1,9 @@
 package io.castellan.server.config;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,11 @@ public record ZooEnsemble(
 
   /** The ensemble that the lines name, or null when they name a server alone. */
   static @Nullable ZooEnsemble of(
-      Settings settings, Membership membership, @Nullable Membership proposed, Path dataDir) {
+      Settings settings,
+      Membership membership,
+      @Nullable Membership proposed,
+      Path dataDir,
+      Consumer<String> warnings) {
     List<ServerLine> servers = membership.servers();
     boolean alone =
         servers.isEmpty() || (servers.size() == 1 && settings.getBoolean("standaloneEnabled"));
@@ -64,7 +68,7 @@ public record ZooEnsemble(
           "weight lines: 0 for all who vote (expected: more for one at least)");
     }
     return new ZooEnsemble(
-        own(membership, dataDir),
+        own(membership, dataDir, warnings),
         membership,
         proposed != null && proposed.version() > membership.version() ? proposed : null,
         limit(settings, "initLimit"),
@@ -112,25 +116,8 @@ public record ZooEnsemble(
     return ticks;
   }
 
-  private static ServerLine own(Membership membership, Path dataDir) {
+  private static ServerLine own(Membership membership, Path dataDir, Consumer<String> warnings) {
     List<Long> ids = membership.servers().stream().map(ServerLine::id).toList();
-    Path file = dataDir.resolve("myid");
-    String text;
-    try {
-      text = Files.readString(file).trim();
-    } catch (IOException e) {
-      throw new ConfigException(
-          file + ": cannot be read (expected: this server's number, one of " + ids + ")");
-    }
-    try {
-      ServerLine own = membership.find(Long.parseLong(text));
-      if (own != null) {
-        return own;
-      }
-    } catch (NumberFormatException e) {
-      // told below
-    }
-    throw new ConfigException(
-        file + ": \"" + text + "\" (expected: one of " + ids + ", the server lines)");
+    return Objects.requireNonNull(membership.find(MyId.read(dataDir, ids, warnings)));
   }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings the two sources of ZooKeeper's settings under the names of {@code zoo.keys}.
@@ -32,8 +33,14 @@ final class ZooKeys {
   private final Map<String, String> values = new TreeMap<>();
   private final Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
   private final List<String> unknown = new ArrayList<>();
+  private final FileNotes notes;
 
   ZooKeys(Map<String, String> entries, Map<String, String> systemProperties) {
+    this(entries, systemProperties, FileNotes.NONE);
+  }
+
+  ZooKeys(Map<String, String> entries, Map<String, String> systemProperties, FileNotes notes) {
+    this.notes = notes;
     entries.forEach((name, value) -> addLine(name, value.trim()));
     systemProperties.forEach((name, value) -> addProperty(name, value.trim()));
   }
@@ -44,8 +51,8 @@ final class ZooKeys {
   }
 
   /** What is to be said about the keys. */
-  KeyReport report() {
-    return new KeyReport(withoutEffect, unknown);
+  KeyReport report(List<String> warnings) {
+    return new KeyReport(withoutEffect, unknown, warnings);
   }
 
   private void addLine(String name, String value) {
@@ -93,19 +100,26 @@ final class ZooKeys {
     } else {
       unknown.add(
           asWritten.equals(name)
-              ? sentence(name)
-              : KeyReport.sentence(PREFIX + name, table)
+              ? notes.unknownKey(name, meant(name))
+              : FileNotes.NONE
+                  .unknownKey(PREFIX + name, table.nearest(PREFIX + name))
                   .replaceFirst("unknown key ", "unknown system property -D"));
     }
   }
 
-  private String sentence(String name) {
+  /** The key of zoo.cfg that an unknown one resembles; null for a known key or if there is none. */
+  static @Nullable String meant(String name) {
     List<String> names = new ArrayList<>();
-    for (String known : table.names()) {
+    for (String known : ConfigTable.zoo().names()) {
       names.add(known.startsWith(PREFIX) ? known.substring(PREFIX.length()) : known);
     }
-    String nearest = Spelling.nearest(name, names);
-    return "unknown key " + name + (nearest == null ? "" : ", perhaps " + nearest + " is meant");
+    String suffix = name.substring(name.lastIndexOf('.') + 1);
+    if (suffix.matches("\\d+")) {
+      for (String family : List.of("server", "group", "weight", "authProvider", "superUser")) {
+        names.add(family + "." + suffix);
+      }
+    }
+    return names.contains(name) ? null : Spelling.nearest(name, names);
   }
 
   private static boolean isNumber(ConfigKey key) {

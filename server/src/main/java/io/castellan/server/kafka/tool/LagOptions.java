@@ -5,6 +5,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ record LagOptions(
    *
    * @throws ConfigException in one line that names the option, or the file and its key
    */
-  static LagOptions parse(List<String> words) {
+  static LagOptions parse(List<String> words, Consumer<String> warnings) {
     String servers = "localhost:" + DEFAULT_PORT;
     ClientSecurity security = ClientSecurity.NONE;
     String group = null;
@@ -43,7 +44,8 @@ record LagOptions(
     for (int i = 0; i < words.size(); i++) {
       switch (words.get(i)) {
         case "--bootstrap-server" -> servers = value(words, i++);
-        case "--command-config" -> security = ClientSecurity.read(Path.of(value(words, i++)));
+        case "--command-config" ->
+            security = ClientSecurity.read(Path.of(value(words, i++)), warnings);
         case "--group" -> group = value(words, i++);
         case "--partitions" -> partitions = true;
         case "--watch" -> {

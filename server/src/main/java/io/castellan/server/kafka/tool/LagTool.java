@@ -31,7 +31,7 @@ public final class LagTool {
       throws InterruptedException {
     LagOptions options;
     try {
-      options = LagOptions.parse(words);
+      options = LagOptions.parse(words, warning -> err.println("castellan: " + warning));
     } catch (ConfigException e) {
       err.println("castellan: " + e.getMessage());
       return WRONG;

@@ -7,7 +7,7 @@ import io.castellan.server.config.SpareProposal;
 import io.castellan.server.storage.Checkpoint;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -68,10 +68,10 @@ public final class MembershipFiles {
     Path file = DynamicFile.of(zooCfg, active.version());
     write(file, active.fileText(false));
     try {
-      String text = Files.readString(zooCfg, StandardCharsets.ISO_8859_1);
-      String edited = StaticFileEdit.naming(file.toAbsolutePath().normalize(), text, portInLine);
-      new Checkpoint(zooCfg).write(StandardCharsets.ISO_8859_1.encode(edited));
-    } catch (IOException | StorageException e) {
+      byte[] text = Files.readAllBytes(zooCfg);
+      byte[] edited = DynamicFile.pointTo(file.toAbsolutePath().normalize(), text, portInLine);
+      new Checkpoint(zooCfg).write(ByteBuffer.wrap(edited));
+    } catch (IOException | StorageException | ConfigException e) {
       log.error("the configuration cannot be kept file={}: {}", zooCfg, e.toString());
     }
     if (last && remember(active)) {

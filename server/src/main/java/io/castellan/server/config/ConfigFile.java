@@ -1,0 +1,271 @@
+package io.castellan.server.config;
+
+import io.castellan.server.config.ConfigParser.Entry;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A zoo.cfg, dynamic file, server.properties or client properties file in its two readings: the
+ * intended one of {@link ConfigParser}, and the literal one of Apache's servers. It collects the
+ * warnings for the operator. {@link DataLocations} decides where the literal reading stays in
+ * force.
+ */
+final class ConfigFile {
+  private static final int MAX_HINTS = 3;
+
+  private final Path path;
+  private final TextFile text;
+  private final List<Entry> all;
+  private final Map<String, Entry> byKey = new LinkedHashMap<>();
+  private final Map<String, String> values = new TreeMap<>();
+  private final Map<String, String> literal;
+
+  /** Warnings about the value of a key, at most one for each. */
+  private final Map<String, String> valueWarnings = new LinkedHashMap<>();
+
+  private final List<String> otherWarnings = new ArrayList<>();
+
+  private ConfigFile(Path path, Function<String, ValueSyntax> syntaxOfKey) {
+    this.path = path;
+    this.text = TextFile.read(path);
+    try {
+      this.all = ConfigParser.parse(text, syntaxOfKey);
+    } catch (ConfigException e) {
+      throw new ConfigException(path + ": " + e.getMessage());
+    }
+    this.literal = PropertiesFile.parseOrEmpty(text.bytes());
+    for (Entry entry : all) {
+      values.put(entry.key(), entry.value());
+      Entry earlier = byKey.put(entry.key(), entry);
+      if (earlier != null) {
+        otherWarnings.add(
+            "%s: %s is a duplicate key, also set in line %d. The last value is used; remove one"
+                .formatted(path, entry, earlier.line()));
+      }
+    }
+    for (Entry entry : byKey.values()) {
+      if (entry.syntax().isPath()) {
+        checkPath(entry);
+      } else if (entry.syntax() == ValueSyntax.FREE_TEXT && entry.value().contains(" # ")) {
+        warn(
+            entry.key(),
+            "is free text, so \" # \" and what follows are part of the value. If that is a comment,"
+                + " move it to a line of its own");
+      }
+    }
+  }
+
+  /**
+   * Reads a zoo.cfg or its dynamic file.
+   *
+   * @throws ConfigException naming the file
+   */
+  static ConfigFile ofZooKeeper(Path file) {
+    return new ConfigFile(file, ValueSyntax::ofZooKeeper);
+  }
+
+  /**
+   * Reads a server.properties or the properties of a client.
+   *
+   * @throws ConfigException naming the file
+   */
+  static ConfigFile ofKafka(Path file) {
+    return new ConfigFile(file, ValueSyntax::ofKafka);
+  }
+
+  /** The values in force, by key; of duplicates the last. */
+  Map<String, String> values() {
+    return values;
+  }
+
+  /** What Apache's servers read; empty if they cannot read the file at all. */
+  Map<String, String> literal() {
+    return literal;
+  }
+
+  /** Sets a key in both readings, as the command line does. */
+  void override(String key, String value) {
+    values.put(key, value);
+    literal.put(key, value);
+    byKey.remove(key);
+    valueWarnings.remove(key);
+  }
+
+  /** Puts the literal reading of a key in force, which may be that the key is not set. */
+  void useLiteral(String key) {
+    values.compute(key, (name, intended) -> literal.get(key));
+  }
+
+  /** Sets the warning about the value of a key; the sentence continues after the key's name. */
+  void warn(String key, String sentence) {
+    valueWarnings.put(key, path + ": " + where(key) + " " + sentence);
+  }
+
+  /** Adds a complete warning about another file that this one refers to. */
+  void addWarning(String warning) {
+    otherWarnings.add(warning);
+  }
+
+  /** {@code line 4: log.dirs}, or only the key if the file does not set it. */
+  String where(String key) {
+    Entry entry = byKey.get(key);
+    return entry == null ? key : entry.toString();
+  }
+
+  /** What the rest of the configuration needs to know of this file. */
+  FileNotes notes(String product, @Nullable String literalChroot) {
+    Map<String, Integer> lines = new LinkedHashMap<>();
+    byKey.forEach((key, entry) -> lines.put(key, entry.line()));
+    return new FileNotes(lines, warnings(product), literalChroot);
+  }
+
+  /** One line for each warning, beginning with the name of its file; none for a clean file. */
+  List<String> warnings(String product) {
+    List<String> warnings = new ArrayList<>();
+    List<String> differences = differences();
+    if (!differences.isEmpty()) {
+      warnings.add(TextFile.differenceWarning(path, product, differences));
+    }
+    warnings.addAll(otherWarnings);
+    warnings.addAll(valueWarnings.values());
+    return warnings;
+  }
+
+  private List<String> differences() {
+    List<String> differences = new ArrayList<>();
+    String encoding = text.unsupportedEncoding();
+    if (encoding != null) {
+      differences.add("line 1: " + encoding);
+    }
+    for (Entry entry : byKey.values()) {
+      if (!entry.extensions().isEmpty() && !entry.value().equals(literal.get(entry.key()))) {
+        differences.add(entry + ": " + String.join(", ", entry.extensions()));
+      }
+    }
+    return differences;
+  }
+
+  /**
+   * The error to stop with: it names the file, and the misspelled keys that may be the cause.
+   *
+   * @param meant gives the key that an unknown one resembles; null for any other key
+   */
+  ConfigException failure(String message, Function<String, @Nullable String> meant) {
+    FileNotes notes = notes("", null);
+    List<String> related = new ArrayList<>();
+    List<String> others = new ArrayList<>();
+    for (String key : byKey.keySet()) {
+      String nearest = meant.apply(key);
+      if (nearest != null) {
+        (message.contains(nearest) ? related : others).add(notes.unknownKey(key, nearest));
+      }
+    }
+    StringBuilder line = new StringBuilder(path + ": " + message);
+    List<String> hints = related.isEmpty() ? others : related;
+    hints.stream().limit(MAX_HINTS).forEach(hint -> line.append("; ").append(hint));
+    return new ConfigException(line.toString());
+  }
+
+  /** The text for the admin server, with the values of passwords and unknown secrets hidden. */
+  String textWithoutSecrets() {
+    List<@Nullable String> lines = new ArrayList<>();
+    text.lines().forEach(line -> lines.add(line.text()));
+    for (Entry entry : all) {
+      if (entry.syntax() == ValueSyntax.SECRET && Patterns.SECRET.matcher(entry.key()).find()) {
+        for (int line = entry.line(); line <= entry.lastLine(); line++) {
+          lines.set(line - 1, line == entry.line() ? entry.key() + "=[hidden]" : null);
+        }
+      }
+    }
+    StringBuilder shown = new StringBuilder();
+    for (String line : lines) {
+      if (line != null) {
+        shown.append(line).append('\n');
+      }
+    }
+    return shown.toString();
+  }
+
+  /** A file that exists under the literal name stays in use; data directories have other rules. */
+  private void checkPath(Entry entry) {
+    String key = entry.key();
+    String literalValue = literal.get(key);
+    if (DataLocations.isDataDirectory(key) || exists(entry.value())) {
+      return;
+    }
+    String ambiguity = ambiguity(key);
+    if (literalValue != null && exists(literalValue)) {
+      useLiteral(key);
+      warn(key, "is taken literally, because a file of that name exists path=" + literalValue);
+    } else if (ambiguity != null) {
+      warn(key, ambiguity);
+    }
+  }
+
+  /** Why the path of a key may not mean what its author expects, and the remedy; or null. */
+  @Nullable String ambiguity(String key) {
+    Entry entry = byKey.get(key);
+    if (entry == null) {
+      return null;
+    }
+    String escaped = entry.escaped();
+    for (int at = escaped.indexOf('\\'); at >= 0; at = escaped.indexOf('\\', at + 2)) {
+      char next = at + 1 < escaped.length() ? escaped.charAt(at + 1) : '/';
+      boolean windowsSeparator = next == '\\' && File.separatorChar == '\\';
+      if (":=#! u".indexOf(next) < 0 && !windowsSeparator) {
+        return "contains a backslash, which is an escape character in this file. Write the path"
+            + " with /";
+      }
+    }
+    if (entry.lastLine() > entry.line() && entry.value().contains("=")) {
+      return "ends in a backslash, which joins the next line to the path. Remove the backslash";
+    }
+    for (String element : entry.value().split(",", -1)) {
+      if (element.trim().startsWith("~")) {
+        return "starts with ~, which is not expanded to a home directory. Write the full path";
+      }
+    }
+    if (escaped.indexOf('$') < 0 && escaped.indexOf('%') < 0) {
+      return null;
+    }
+    Matcher variable = Patterns.VARIABLE.matcher(entry.value());
+    List<String> providers = List.of(values.getOrDefault("config.providers", "").split(","));
+    while (variable.find()) {
+      String provider = variable.group(1);
+      if (providers.stream().noneMatch(name -> name.trim().equals(provider))) {
+        return "contains the variable "
+            + variable.group()
+            + ", which is not expanded. Write the full path";
+      }
+    }
+    return null;
+  }
+
+  private static boolean exists(String file) {
+    try {
+      return Files.exists(Path.of(file.trim()));
+    } catch (InvalidPathException e) {
+      return false;
+    }
+  }
+
+  /** Compiled only for a file that needs them. */
+  private static final class Patterns {
+    static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$");
+
+    /** Group 1 is the name of the config provider, if this could be a reference to one. */
+    static final Pattern VARIABLE =
+        Pattern.compile("\\$\\{(?:([^}:]*):)?[^}]*}|\\$[A-Za-z_]\\w*|%[A-Za-z_]\\w+%");
+  }
+}

@@ -1,0 +1,365 @@
+package io.castellan.server.config;
+
+import static io.castellan.server.config.TextFile.halfWidth;
+import static io.castellan.server.config.TextFile.isBlank;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.castellan.server.config.TextFile.Line;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Parses Java's properties syntax as people type it. A file that uses only that syntax, in ASCII,
+ * gives what {@link java.util.Properties} gives. In addition a key may follow {@code export},
+ * blanks may be no-break spaces, the separator may be full-width, and a value may have quotes and a
+ * trailing comment as far as its {@link ValueSyntax} allows.
+ */
+final class ConfigParser {
+  private static final String EXPORT = "export";
+  private static final String OPENING_QUOTES = "\"'“‘";
+  private static final String CLOSING_QUOTES = "\"'”’";
+
+  /**
+   * One key with its value.
+   *
+   * @param line the number of its first line, from 1
+   * @param lastLine the number of its last line
+   * @param escaped the value before its backslash escapes are resolved
+   * @param extensions what it uses beyond the properties syntax, in words for a warning
+   */
+  record Entry(
+      String key,
+      String value,
+      ValueSyntax syntax,
+      int line,
+      int lastLine,
+      String escaped,
+      Set<String> extensions) {
+    /** Without the value, which may be a password. */
+    @Override
+    public String toString() {
+      return "line " + line + ": " + key;
+    }
+  }
+
+  private final List<Line> lines;
+  private final int first;
+  private final Set<String> extensions = new LinkedHashSet<>();
+
+  /** The first line joined with its continuation lines. */
+  private final String text;
+
+  /** Where in {@link #text} each of those lines ends. */
+  private final List<Integer> lineEnds = new ArrayList<>();
+
+  private int position;
+
+  private ConfigParser(List<Line> lines, int first) {
+    this.lines = lines;
+    this.first = first;
+    StringBuilder joined = new StringBuilder();
+    boolean more = true;
+    for (int i = first; more && i < lines.size(); i++) {
+      String line = lines.get(i).text();
+      int start = 0;
+      while (i > first && start < line.length() && isAsciiBlank(line.charAt(start))) {
+        start++;
+      }
+      more = isEscaped(line, line.length());
+      joined.append(line, start, line.length() - (more ? 1 : 0));
+      lineEnds.add(joined.length());
+    }
+    this.text = joined.toString();
+  }
+
+  /**
+   * Returns the entries in the order of the file, duplicates included.
+   *
+   * @throws ConfigException naming the line of a malformed Unicode escape
+   */
+  static List<Entry> parse(TextFile file, Function<String, ValueSyntax> syntaxOfKey) {
+    List<Entry> entries = new ArrayList<>();
+    List<Line> lines = file.lines();
+    int next = 0;
+    while (next < lines.size()) {
+      if (holdsEntry(lines.get(next).text())) {
+        Entry entry = new ConfigParser(lines, next).entry(syntaxOfKey);
+        entries.add(entry);
+        next = entry.lastLine();
+      } else {
+        next++;
+      }
+    }
+    return entries;
+  }
+
+  /** Whether an odd number of backslashes precedes the position. */
+  static boolean isEscaped(CharSequence text, int at) {
+    int from = at;
+    while (from > 0 && text.charAt(from - 1) == '\\') {
+      from--;
+    }
+    return (at - from) % 2 == 1;
+  }
+
+  private static boolean holdsEntry(String line) {
+    int at = skipBlanks(line, 0);
+    if (at == line.length()) {
+      return false;
+    }
+    char c = halfWidth(line.charAt(at));
+    return c != '#' && c != '!' && !(c == '\\' && at + 1 == line.length());
+  }
+
+  private Entry entry(Function<String, ValueSyntax> syntaxOfKey) {
+    skipBlanks();
+    skipExport();
+    int keyStart = position;
+    while (position < text.length() && !endsKey(position)) {
+      position++;
+    }
+    String key = unescape(text.substring(keyStart, position), "a key");
+    ValueSyntax ofKey = syntaxOfKey.apply(key);
+    skipSeparator(ofKey);
+    ValueSyntax syntax = ofKey.of(text.substring(position));
+    String escaped = syntax.isVerbatim() ? asApacheReads(text.substring(position)) : value(syntax);
+    int lastLine = first + (syntax.isVerbatim() ? lineEnds.size() : linesUpTo(position));
+    return new Entry(key, unescape(escaped, key), syntax, first + 1, lastLine, escaped, extensions);
+  }
+
+  private void skipExport() {
+    int end = position + EXPORT.length();
+    if (text.startsWith(EXPORT, position)) {
+      int key = skipBlanks(text, end);
+      if (key > end && key < text.length() && !isSeparator(text.charAt(key))) {
+        extensions.add("\"export\" before the key");
+        position = key;
+      }
+    }
+  }
+
+  private boolean endsKey(int at) {
+    char c = text.charAt(at);
+    return (isBlank(c) || isSeparator(c)) && !isEscaped(text, at);
+  }
+
+  private void skipSeparator(ValueSyntax syntax) {
+    int keyEnd = position;
+    int separator = skipBlanks(text, position);
+    if (separator < text.length() && isSeparator(text.charAt(separator))) {
+      skipBlanks();
+      halfWidthNoted(text.charAt(position++));
+    }
+    // A password may begin with a no-break space, unless the key is set off by one as well.
+    boolean keySetOff = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
+    if (!syntax.isVerbatim() || (keySetOff && isBlank(text.charAt(keyEnd)))) {
+      skipBlanks();
+    }
+    while (position < text.length() && isAsciiBlank(text.charAt(position))) {
+      position++;
+    }
+  }
+
+  /** Reads up to the end or a comment, where it leaves {@link #position}. */
+  private String value(ValueSyntax syntax) {
+    boolean list = syntax != ValueSyntax.PATH;
+    StringBuilder value = new StringBuilder();
+    boolean elementStart = true;
+    while (position < text.length() && !startsComment(position, syntax)) {
+      char c = text.charAt(position);
+      int closing = elementStart ? closingQuote(list) : -1;
+      if (closing >= 0) {
+        extensions.add("quotes around the value");
+        value.append(text, position + 1, closing);
+        position = skipBlanks(text, closing + 1);
+        elementStart = false;
+      } else {
+        value.append(c);
+        position++;
+        elementStart = (list && halfWidth(c) == ',') || (elementStart && isBlank(c));
+      }
+    }
+    if (position < text.length()) {
+      extensions.add("comment after the value");
+    }
+    trimEnd(value, position < text.length());
+    if (syntax == ValueSyntax.LABEL) {
+      return asApacheReads(value.toString());
+    }
+    String result = list ? normalized(value, syntax) : value.toString();
+    if (!result.equals(asApacheReads(result))) {
+      extensions.add("non-ASCII text in " + lines.get(first).charset());
+    }
+    return result;
+  }
+
+  private boolean startsComment(int at, ValueSyntax syntax) {
+    if (halfWidth(text.charAt(at)) != '#' || at == 0 || !isBlank(text.charAt(at - 1))) {
+      return false;
+    }
+    boolean numbered = at + 1 < text.length() && Character.isDigit(text.charAt(at + 1));
+    return !isEscaped(text, at - 1) && !(numbered && syntax == ValueSyntax.LABEL); // "Rack #3"
+  }
+
+  /** Where the quote at {@link #position} closes, if it encloses a whole element; else -1. */
+  private int closingQuote(boolean list) {
+    int kind = OPENING_QUOTES.indexOf(text.charAt(position));
+    int closing = kind < 0 ? -1 : text.indexOf(CLOSING_QUOTES.charAt(kind), position + 1);
+    if (closing < 0) {
+      return -1;
+    }
+    int next = skipBlanks(text, closing + 1);
+    boolean whole =
+        next == text.length()
+            || (list && halfWidth(text.charAt(next)) == ',')
+            || (next > closing + 1 && halfWidth(text.charAt(next)) == '#');
+    return whole ? closing : -1;
+  }
+
+  /** Trailing ASCII blanks alone stay, as in Apache's reading; the settings trim them. */
+  private void trimEnd(StringBuilder value, boolean beforeComment) {
+    int end = value.length();
+    boolean ascii = true;
+    while (end > 0 && isBlank(value.charAt(end - 1)) && !isEscaped(value, end - 1)) {
+      end--;
+      ascii &= noteBlank(value.charAt(end));
+    }
+    if (beforeComment || !ascii) {
+      value.setLength(end);
+    }
+  }
+
+  /** Replaces full-width punctuation and no-break spaces; in paths only between the elements. */
+  private String normalized(StringBuilder value, ValueSyntax syntax) {
+    boolean plain = syntax == ValueSyntax.PLAIN;
+    int at = 0;
+    while (at < value.length()) {
+      char c = value.charAt(at);
+      int end = skipBlanks(value, at);
+      if (end == at) {
+        if (plain || halfWidth(c) == ',') {
+          value.setCharAt(at, halfWidthNoted(c));
+        }
+        at++;
+        continue;
+      }
+      boolean besideComma =
+          (at > 0 && value.charAt(at - 1) == ',')
+              || (end < value.length() && halfWidth(value.charAt(end)) == ',');
+      for (; at < end; at++) {
+        if ((plain || besideComma) && !noteBlank(value.charAt(at))) {
+          value.setCharAt(at, ' ');
+        }
+      }
+    }
+    return value.toString();
+  }
+
+  private String asApacheReads(String part) {
+    // Only lines that are not ASCII differ in their charsets.
+    for (int i = first; i < first + lineEnds.size(); i++) {
+      Line line = lines.get(i);
+      if (!isAscii(line.text())) {
+        return line.readAs(ISO_8859_1, part);
+      }
+    }
+    return part;
+  }
+
+  /** How many lines the text up to a position spans. */
+  private int linesUpTo(int at) {
+    int count = 1;
+    while (count < lineEnds.size() && lineEnds.get(count - 1) <= at) {
+      count++;
+    }
+    return count;
+  }
+
+  private String unescape(String escaped, String what) {
+    if (escaped.indexOf('\\') < 0) {
+      return escaped;
+    }
+    StringBuilder plain = new StringBuilder();
+    int at = 0;
+    while (at < escaped.length()) {
+      char c = escaped.charAt(at++);
+      if (c != '\\') {
+        plain.append(c);
+      } else if (at < escaped.length()) {
+        char code = escaped.charAt(at++);
+        int control = "tnrf".indexOf(code);
+        if (code == 'u') {
+          plain.append(unicodeEscape(escaped, at, what));
+          at += 4;
+        } else {
+          plain.append(control < 0 ? code : "\t\n\r\f".charAt(control));
+        }
+      }
+    }
+    return plain.toString();
+  }
+
+  private char unicodeEscape(String escaped, int at, String what) {
+    try {
+      return (char) HexFormat.fromHexDigits(escaped, at, at + 4);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw new ConfigException(
+          "line "
+              + (first + 1)
+              + ": "
+              + what
+              + " has a backslash before \"u\", which starts a Unicode escape. Write / in a path"
+              + " and \\\\ for a backslash");
+    }
+  }
+
+  private void skipBlanks() {
+    while (position < text.length() && isBlank(text.charAt(position))) {
+      noteBlank(text.charAt(position++));
+    }
+  }
+
+  /** Returns whether the blank is one in the properties syntax too. */
+  private boolean noteBlank(char blank) {
+    if (!isAsciiBlank(blank)) {
+      extensions.add("no-break or other non-ASCII space");
+    }
+    return isAsciiBlank(blank);
+  }
+
+  private char halfWidthNoted(char c) {
+    if (halfWidth(c) != c) {
+      extensions.add("full-width \"" + halfWidth(c) + "\"");
+    }
+    return halfWidth(c);
+  }
+
+  private static int skipBlanks(CharSequence text, int from) {
+    int at = from;
+    while (at < text.length() && isBlank(text.charAt(at))) {
+      at++;
+    }
+    return at;
+  }
+
+  private static boolean isAscii(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) >= 0x80) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isAsciiBlank(char c) {
+    return c < 0x80 && isBlank(c);
+  }
+
+  private static boolean isSeparator(char c) {
+    return halfWidth(c) == '=' || halfWidth(c) == ':';
+  }
+}

@@ -1,0 +1,268 @@
+package io.castellan.server.config;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps an existing installation on its data directories, broker id and chroot.
+ *
+ * <p>Apache's servers read a file literally: a trailing comment becomes part of a directory name,
+ * and a key behind a byte order mark is not set. Where the literal reading already holds data, it
+ * stays in force, with a warning. Nothing on disk is examined where the two readings agree.
+ */
+final class DataLocations {
+  private static final String DATA_DIR = "dataDir";
+  private static final String DATA_LOG_DIR = "dataLogDir";
+  private static final String LOG_DIRS = "log.dirs";
+  private static final String LOG_DIR = "log.dir";
+  private static final String BROKER_ID = "broker.id";
+  private static final String NODE_ID = "node.id";
+  private static final String CLUSTER_ID = "cluster.id";
+  private static final String CONNECT = "zookeeper.connect";
+  private static final String VERSION_DIR = "version-2";
+  private static final String META_FILE = "meta.properties";
+
+  private DataLocations() {}
+
+  static boolean isDataDirectory(String key) {
+    return List.of(DATA_DIR, DATA_LOG_DIR, LOG_DIRS, LOG_DIR).contains(key);
+  }
+
+  /**
+   * Settles {@code dataDir} and {@code dataLogDir} in the values of a zoo.cfg.
+   *
+   * @throws ConfigException for an ambiguous path that does not exist yet
+   */
+  static void settleZooKeeper(ConfigFile file) {
+    for (String key : List.of(DATA_DIR, DATA_LOG_DIR)) {
+      String intended = file.values().get(key);
+      if (intended == null) {
+        continue;
+      }
+      Path literal = path(file.literal().get(key));
+      if (key.equals(DATA_LOG_DIR) && !file.literal().containsKey(key)) {
+        Path dataDir = path(file.values().get(DATA_DIR));
+        if (dataDir != null
+            && file.literal().containsKey(DATA_DIR)
+            && contains(dataDir.resolve(VERSION_DIR), "log.*")) {
+          keep(file, key, List.of(dataDir), intended);
+          continue;
+        }
+      }
+      if (literal != null && !literal.equals(path(intended)) && holdsZooKeeperData(literal)) {
+        keep(file, key, List.of(literal), intended);
+      } else {
+        check(file, key, List.of(intended), DataLocations::holdsZooKeeperData);
+      }
+    }
+  }
+
+  /**
+   * Settles the log directories and the broker id in the values of a server.properties.
+   *
+   * @throws ConfigException for an ambiguous path that does not exist yet
+   */
+  static void settleBroker(ConfigFile file) {
+    Map<String, String> intended = resolved(file.values());
+    Map<String, String> literal = resolved(file.literal());
+    String key = intended.containsKey(LOG_DIRS) ? LOG_DIRS : LOG_DIR;
+    List<Path> dirs = paths(logDirs(intended));
+    // Without zookeeper.connect no broker ever ran on the literal reading, and what lies in the
+    // directory that it falls back to belongs to someone else.
+    boolean couldStart = literal.containsKey(CONNECT);
+    boolean inUse = false;
+    for (Path dir : paths(logDirs(literal))) {
+      if (!dirs.contains(dir) && holdsBrokerData(dir)) {
+        inUse |= literal.containsKey(key) || (couldStart && isOwn(dir, literal, dirs));
+      }
+    }
+    if (inUse) {
+      dirs = paths(logDirs(literal));
+      keep(file, key, dirs, String.join(",", logDirs(intended)));
+      file.useLiteral(LOG_DIR);
+    } else {
+      check(file, key, logDirs(intended), DataLocations::holdsBrokerData);
+    }
+    if (couldStart && !Objects.equals(brokerId(intended), brokerId(literal))) {
+      settleBrokerId(file, stored(dirs, BROKER_ID), brokerId(intended), brokerId(literal));
+    }
+  }
+
+  /** The chroot that Apache Kafka reads, if it is not the intended one; else null. */
+  static @Nullable String literalChroot(ConfigFile file) {
+    String literal = file.literal().get(CONNECT);
+    if (literal == null || literal.equals(file.values().get(CONNECT))) {
+      return null;
+    }
+    String chroot = chroot(resolved(file.literal()).getOrDefault(CONNECT, ""));
+    boolean same = chroot.equals(chroot(resolved(file.values()).getOrDefault(CONNECT, "")));
+    return same || chroot.endsWith("/") || chroot.contains("//") ? null : chroot;
+  }
+
+  private static String chroot(String connect) {
+    int slash = connect.indexOf('/');
+    String chroot = slash < 0 ? "" : connect.substring(slash).trim();
+    return chroot.equals("/") ? "" : chroot;
+  }
+
+  private static void settleBrokerId(
+      ConfigFile file,
+      @Nullable String stored,
+      @Nullable String intended,
+      @Nullable String literal) {
+    if (stored == null || stored.equals(intended)) {
+      return;
+    }
+    if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
+      return; // neither reading matches the directories, which the start reports
+    }
+    String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
+    file.warn(
+        key,
+        "is not applied: Apache Kafka does not see this line, and the log directories already"
+            + " belong to broker "
+            + stored
+            + ", which keeps its id. Remove the line, or start with empty log directories to use"
+            + " the id "
+            + intended);
+    file.useLiteral(BROKER_ID);
+    file.useLiteral(NODE_ID);
+    String generation = "broker.id.generation.enable";
+    if (!file.literal().containsKey(generation)) {
+      file.useLiteral(generation);
+    }
+  }
+
+  /** Whether a directory that the file does not name, such as the default one, is this broker's. */
+  private static boolean isOwn(Path dir, Map<String, String> literal, List<Path> intended) {
+    String id = brokerId(literal);
+    String storedId = stored(List.of(dir), BROKER_ID);
+    if (id != null && storedId != null && id.matches("\\d+") && !id.equals(storedId)) {
+      return false;
+    }
+    String cluster = stored(intended, CLUSTER_ID);
+    return cluster == null || cluster.equals(stored(List.of(dir), CLUSTER_ID));
+  }
+
+  private static void keep(ConfigFile file, String key, List<Path> literal, String intended) {
+    file.useLiteral(key);
+    List<String> quoted = new ArrayList<>();
+    literal.forEach(dir -> quoted.add("\"" + dir.toAbsolutePath() + "\""));
+    file.warn(
+        key,
+        "is read literally, as Apache's servers read it, because there is already data in "
+            + String.join(", ", quoted)
+            + ". To use \""
+            + intended.trim()
+            + "\" instead, stop the server and move the data there before you edit this line");
+  }
+
+  /** Refuses a name that cannot be used, and an ambiguous one unless it is already in use. */
+  private static void check(
+      ConfigFile file, String key, List<String> names, Predicate<Path> holdsData) {
+    for (String name : names) {
+      try {
+        Path unused = Path.of(name.trim());
+      } catch (InvalidPathException e) {
+        throw new ConfigException(file.where(key) + ": " + ConfigException.describe(e));
+      }
+    }
+    String ambiguity = file.ambiguity(key);
+    if (ambiguity == null) {
+      return;
+    }
+    List<Path> dirs = paths(names);
+    if (dirs.stream().noneMatch(holdsData) && !dirs.stream().allMatch(Files::isDirectory)) {
+      throw new ConfigException(
+          file.where(key) + " " + ambiguity + ", or create the directory if its name is intended");
+    }
+    List<Path> absolute = dirs.stream().map(Path::toAbsolutePath).toList();
+    file.warn(
+        key,
+        ambiguity + " after moving the data. The existing directory stays in use dirs=" + absolute);
+  }
+
+  private static boolean holdsZooKeeperData(Path dir) {
+    return Files.isDirectory(dir.resolve(VERSION_DIR)) || Files.exists(dir.resolve("myid"));
+  }
+
+  private static boolean holdsBrokerData(Path dir) {
+    return Files.exists(dir.resolve(META_FILE)) || contains(dir, "*-[0-9]*");
+  }
+
+  private static boolean contains(Path dir, String glob) {
+    if (!Files.isDirectory(dir)) {
+      return false;
+    }
+    try (DirectoryStream<Path> matches = Files.newDirectoryStream(dir, glob)) {
+      return matches.iterator().hasNext();
+    } catch (IOException e) {
+      return true; // it may hold data, and opening it reports the error
+    }
+  }
+
+  /** A key of the first meta.properties that has it. */
+  static @Nullable String stored(List<Path> dirs, String key) {
+    for (Path dir : dirs) {
+      Path meta = dir.resolve(META_FILE);
+      String value = Files.isReadable(meta) ? PropertiesFile.read(meta).get(key) : null;
+      if (value != null) {
+        return value.trim();
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable String brokerId(Map<String, String> values) {
+    String id = values.getOrDefault(BROKER_ID, values.get(NODE_ID));
+    return id == null ? null : id.trim();
+  }
+
+  private static List<String> logDirs(Map<String, String> values) {
+    String fallback = values.getOrDefault(LOG_DIR, ConfigTable.broker().get(LOG_DIR).defaultText());
+    List<String> names = new ArrayList<>();
+    for (String name : values.getOrDefault(LOG_DIRS, String.valueOf(fallback)).split(",", -1)) {
+      if (!name.isBlank()) {
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  private static Map<String, String> resolved(Map<String, String> values) {
+    try {
+      return ConfigProviders.resolve(values, System.getenv());
+    } catch (ConfigException e) {
+      return values; // reported when the values in force are resolved
+    }
+  }
+
+  /** Those of the names that are valid paths. */
+  private static List<Path> paths(List<String> names) {
+    List<Path> paths = new ArrayList<>();
+    for (String name : names) {
+      Path path = path(name);
+      if (path != null) {
+        paths.add(path);
+      }
+    }
+    return paths;
+  }
+
+  private static @Nullable Path path(@Nullable String name) {
+    try {
+      return name == null ? null : Path.of(name.trim());
+    } catch (InvalidPathException e) {
+      return null;
+    }
+  }
+}

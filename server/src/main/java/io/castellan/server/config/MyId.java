@@ -1,0 +1,81 @@
+package io.castellan.server.config;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The file {@code myid} in {@code dataDir}: the id of this server, on its first line of text. */
+final class MyId {
+  private static final int MAX_SHOWN = 40;
+
+  private MyId() {}
+
+  /**
+   * Reads the id.
+   *
+   * @param ids those of the server lines
+   * @throws ConfigException unless the file holds one of them
+   */
+  static long read(Path dataDir, List<Long> ids, Consumer<String> warnings) {
+    Path file = dataDir.resolve("myid");
+    if (!Files.isReadable(file) || Files.isDirectory(file)) {
+      throw new ConfigException(
+          file + ": cannot be read (expected: this server's number, one of " + ids + ")");
+    }
+    TextFile text = TextFile.read(file);
+    List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
+    int first = 0;
+    while (first < values.size() && values.get(first).isEmpty()) {
+      first++;
+    }
+    String value = first < values.size() ? values.get(first) : "";
+    Long id = number(value);
+    if (id == null || !ids.contains(id)) {
+      String shown = value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) + "..." : value;
+      throw new ConfigException(
+          file + ": \"" + shown + "\" (expected: one of " + ids + ", the server lines)");
+    }
+    String cause = text.unsupportedEncoding();
+    if (cause == null && !text.lines().get(0).text().equals(value)) {
+      cause = "not only the number";
+    }
+    if (cause != null) {
+      warnings.accept(
+          TextFile.differenceWarning(file, ZooCfg.PRODUCT, List.of("line 1: " + cause)));
+    }
+    for (int i = first + 1; i < values.size(); i++) {
+      Long other = number(values.get(i));
+      if (other != null && !other.equals(id)) {
+        warnings.accept(
+            "%s: line %d: a second id, %d, is ignored. This server is %d; remove the wrong line"
+                .formatted(file, i + 1, other, id));
+        break;
+      }
+    }
+    return id;
+  }
+
+  /** The line without its comment, blanks and quotes. */
+  private static String value(String line) {
+    StringBuilder spaced = new StringBuilder(" ");
+    for (int i = 0; i < line.length(); i++) {
+      char c = line.charAt(i);
+      spaced.append(TextFile.isBlank(c) ? ' ' : TextFile.halfWidth(c));
+    }
+    int comment = spaced.indexOf(" #");
+    String value = spaced.substring(0, comment < 0 ? spaced.length() : comment).trim();
+    return value.matches("\".*\"|'.*'|“.*”")
+        ? value.substring(1, value.length() - 1).trim()
+        : value;
+  }
+
+  private static @Nullable Long number(String value) {
+    try {
+      return Long.valueOf(value);
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.kafka.znodes.ClusterIdZnode;
+import io.castellan.server.kafka.znodes.ZnodeFormatException;
+import io.castellan.server.net.Transport;
+import io.castellan.server.zkclient.ClientLogin;
+import io.castellan.server.zkclient.SessionKey;
+import io.castellan.server.zkclient.SessionListener;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkServers;
+import io.castellan.server.zkclient.ZkSettings;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.GetData;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a broker in its cluster when Apache Kafka reads another chroot from {@code
+ * zookeeper.connect} than the intended one, such as {@code /kafka # comment}. Only ZooKeeper knows
+ * whether a cluster lives there. Runs on the starting thread, before the broker exists.
+ */
+public final class ChrootProbe implements SessionListener {
+  private static final Logger log = LoggerFactory.getLogger(ChrootProbe.class);
+
+  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+  private @Nullable ZkResult<GetData.Response> response;
+
+  private ChrootProbe() {}
+
+  /**
+   * Returns the configuration to start with. It connects to ZooKeeper only if the readings differ.
+   *
+   * @throws MembershipException if ZooKeeper does not respond within the connection timeout
+   */
+  public static BrokerConfig settle(BrokerConfig config, Function<Transport, ZkServers> zooKeeper)
+      throws InterruptedException {
+    BrokerConfig literal = config.withLiteralChroot();
+    if (literal == null) {
+      return config;
+    }
+    String clusterId;
+    try (Transport transport = Transport.open("zk-probe", 1)) {
+      clusterId = new ChrootProbe().clusterId(zooKeeper.apply(transport), literal.zooKeeper());
+    }
+    // A start that was refused for its cluster id leaves an unused cluster behind.
+    String stored = config.storedClusterId();
+    if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
+      return config;
+    }
+    log.warn(
+        "zookeeper.connect is read literally, as Apache Kafka reads it, because the cluster's"
+            + " metadata is already under that chroot. Do not edit the line unless you move the"
+            + " metadata too chroot=\"{}\" intended=\"{}\"",
+        literal.zooKeeper().chroot(),
+        config.zooKeeper().chroot());
+    return literal;
+  }
+
+  private @Nullable String clusterId(ZkServers servers, ZooKeeperConnect connect)
+      throws InterruptedException {
+    ZkSettings settings =
+        new ZkSettings("", connect.sessionTimeoutMs()).withLogin(ClientLogin.find());
+    long deadline =
+        System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(connect.connectionTimeoutMs());
+    try (ZkClient client = ZkClient.start(servers, settings, tasks::add, this)) {
+      while (true) {
+        client.getData(connect.chroot() + ClusterIdZnode.PATH, false, result -> response = result);
+        ZkResult<GetData.Response> result = await(deadline, connect);
+        KeeperError error = result.error();
+        if (result.isOk()) {
+          return ClusterIdZnode.read(result.get().data());
+        } else if (error == KeeperError.NO_NODE || error == KeeperError.BAD_ARGUMENTS) {
+          return null;
+        } else if (error != KeeperError.CONNECTION_LOSS && error != KeeperError.SESSION_EXPIRED) {
+          throw new MembershipException(
+              "Cannot read the cluster id under the chroot \"" + connect.chroot() + "\": " + error);
+        }
+      }
+    } catch (ZnodeFormatException e) {
+      throw new MembershipException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private ZkResult<GetData.Response> await(long deadlineNanos, ZooKeeperConnect connect)
+      throws InterruptedException {
+    while (response == null) {
+      Runnable task = tasks.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      if (task == null || deadlineNanos - System.nanoTime() < 0) {
+        throw new MembershipException(
+            "Cannot connect to ZooKeeper at "
+                + connect.servers()
+                + ". Check zookeeper.connect and that ZooKeeper is running");
+      }
+      task.run();
+    }
+    ZkResult<GetData.Response> result = response;
+    response = null;
+    return result;
+  }
+
+  // The result of the one request says all there is to know about the session.
+
+  @Override
+  public void onConnected(SessionKey session) {}
+
+  @Override
+  public void onDisconnected() {}
+
+  @Override
+  public void onExpired() {}
+
+  @Override
+  public void onAuthFailed() {}
+
+  @Override
+  public void onEvent(EventType type, String path) {}
+}

@@ -1,0 +1,109 @@
+package io.castellan.server.auth;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.TextFile;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** JAAS files and {@code sasl.jaas.config} as people save and type them. */
+class JaasFormsTest {
+  private static final String CLEAN =
+      """
+      KafkaServer {
+        // the users # all of them
+        a.PlainLoginModule Required /* "; */
+        user_a="p #w\u00a0＝；密\\t\\"//"
+        user_b="b"
+        user_c=bare＝word
+        home="${user.home}${/}x";
+      };
+      """;
+
+  @TempDir Path dir;
+
+  @Test
+  void everyFormOfAFileGivesWhatTheJdkReadsFromTheCleanOne() throws IOException {
+    JaasText parser = JaasText.ofFile(TextFile.of(CLEAN.getBytes(UTF_8)));
+    parser.sections();
+    assertEquals(List.of(), parser.extensions(), "so the JDK reads it");
+    JaasSection clean = read(CLEAN.getBytes(UTF_8));
+    assertEquals("p #w\u00a0＝；密\t\"//", clean.users().get("a"));
+
+    for (byte[] variant :
+        List.of(
+            ("\ufeff" + CLEAN).getBytes(UTF_8),
+            ("\ufeff" + CLEAN.replace("\n", "\r\n")).getBytes(UTF_16LE),
+            CLEAN.replace("\n", "  # it's 注释\n").getBytes(UTF_8),
+            CLEAN.replace("\n  ", "\n\u00a0\u00a0").replace(" {", "\u00a0{").getBytes(UTF_8),
+            CLEAN.replace("=\"", "\u00a0=\u00a0\"").getBytes(UTF_8),
+            CLEAN.replace("\"b\"", "'b'").getBytes(UTF_8),
+            CLEAN.replace('=', '＝').replace("};", "}；").getBytes(UTF_8))) {
+      assertEquals(clean.modules().get(0).options(), read(variant).modules().get(0).options());
+    }
+  }
+
+  @Test
+  void aFileInGbkIsRead() throws IOException {
+    String text = "KafkaServer { # 用户\n a.M required keyTab＝\"/数据/k\" user_a=\"x\"; };";
+
+    JaasSection section = read(text.getBytes(Charset.forName("GBK")));
+
+    assertEquals(Map.of("keyTab", "/数据/k", "user_a", "x"), section.modules().get(0).options());
+  }
+
+  @Test
+  void anErrorNamesTheLineAndNoPassword() {
+    byte[] text = "\ufeffKafkaServer {\n a.M required\n password=top secret;\n};".getBytes(UTF_8);
+
+    String message = String.valueOf(assertThrows(IOException.class, () -> read(text)).getMessage());
+
+    assertTrue(message.contains("jaas.conf (line 3: "), message);
+    assertFalse(message.contains("secret"), message);
+  }
+
+  @Test
+  void anInlineValueMayHaveCommentsAndQuotesAroundItsPasswords() {
+    for (String text :
+        List.of(
+            "a.M required user_à=\"p #w\u00a0\"; # the users",
+            "a.M REQUIRED /* c */ user_à='p #w\u00a0'; // c",
+            "'a.M required user_à=\"p #w\u00a0\";'",
+            "a.M\u00a0required\u00a0user_à=\"p #w\u00a0\";")) {
+      assertEquals(
+          Map.of(misread("à"), misread("p #w\u00a0")),
+          JaasSection.parse("s", misread(text)).users(),
+          text);
+    }
+  }
+
+  @Test
+  void aLongValueIsRead() {
+    String token = "x".repeat(100_000);
+
+    assertEquals(token, JaasSection.parse("s", "a required t=\"" + token + "\";").option("t"));
+  }
+
+  /** As UTF-8 text arrives from a properties file. */
+  private static String misread(String text) {
+    return new String(text.getBytes(UTF_8), ISO_8859_1);
+  }
+
+  private JaasSection read(byte[] text) throws IOException {
+    Path file = Files.write(dir.resolve("jaas.conf"), text);
+    return Objects.requireNonNull(JaasSection.read(file.toString(), "KafkaServer"));
+  }
+}
