@@ -74,19 +74,22 @@ public final class CastellanProcess {
   /** Both sides in one process, on the same places as the two stock servers would be. */
   public static ServerProcess both(
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines, List<String> jvm) {
+    return start(
+        directory,
+        Probe.zooKeeper(zooKeeperPort).and(Probe.kafka(kafkaPort)),
+        jvm,
+        writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
+  }
+
+  /** Writes zoo.cfg and server.properties, and returns the options that name them. */
+  static List<String> writeConfigs(
+      Path directory, int zooKeeperPort, int kafkaPort, List<String> lines) {
     Path cfg =
         StockServers.zooCfg(Pair.subdirectory(directory, "zookeeper"), zooKeeperPort, List.of());
     Path properties =
         StockServers.serverProperties(
             Pair.subdirectory(directory, "kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, lines);
-    return start(
-        directory,
-        Probe.zooKeeper(zooKeeperPort).and(Probe.kafka(kafkaPort)),
-        jvm,
-        "--zoo-cfg",
-        cfg.toString(),
-        "--server-properties",
-        properties.toString());
+    return List.of("--zoo-cfg", cfg.toString(), "--server-properties", properties.toString());
   }
 
   /** The top of the source tree that these classes were built in. */
@@ -116,11 +119,17 @@ public final class CastellanProcess {
               START_LIMIT)
           .heeding(Complaints.of());
     }
+    return start(classPath(), directory, ready, jvm, all);
+  }
+
+  /** Runs the main class from the given class path. */
+  static ServerProcess start(
+      String classPath, Path directory, Probe ready, List<String> jvm, List<String> arguments) {
     List<String> flags = new ArrayList<>(jvm);
     if (jvm.equals(Jvm.LIGHT)) {
       flags.add("-Dio.netty.leakDetection.level=paranoid"); // follows every buffer
     }
-    List<String> command = Jvm.command(flags, classPath(), MAIN_CLASS, all);
+    List<String> command = Jvm.command(flags, classPath, MAIN_CLASS, arguments);
     return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_LIMIT)
         .heeding(Complaints.of());
   }
