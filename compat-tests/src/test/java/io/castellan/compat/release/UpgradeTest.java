@@ -62,7 +62,8 @@ class UpgradeTest {
       }
     }
     assertEquals(
-        (long) TOPICS.size() * RECORDS, before.stream().filter(line -> line.contains(" epoch ")).count());
+        (long) TOPICS.size() * RECORDS,
+        before.stream().filter(line -> line.contains(" epoch ")).count());
     assertTrue(before.stream().anyMatch(line -> line.endsWith("before-committed")));
     assertTrue(before.stream().anyMatch(line -> line.startsWith("/data-before/changed\t")));
 
