@@ -85,6 +85,11 @@ public final class Members implements AutoCloseable {
     jvm.add("-Djava.security.auth.login.config=" + jaas);
   }
 
+  /** Further JVM options for the servers that start from now on; a later option wins. */
+  void addJvmOptions(String... options) {
+    jvm = Stream.concat(jvm.stream(), Stream.of(options)).toList();
+  }
+
   int port(int id) {
     return clientPorts.get(id - 1);
   }

@@ -118,7 +118,24 @@ public final class AdminHttp implements HttpService, AutoCloseable {
       answer(call, name, CommandAnswer.error("Unknown command: " + name));
     } else if (!command.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {
       refuseMethod(call);
-    } else if (command.privileged()) {
+    } else if (command.needsServing()) {
+      rooms.query(
+          rooms::isServing,
+          serving -> {
+            if (serving) {
+              dispatch(call, command);
+            } else {
+              answer(call, name, CommandAnswer.error(AdminRooms.NOT_SERVING));
+            }
+          },
+          () -> answer(call, name, CommandAnswer.failed()));
+    } else {
+      dispatch(call, command);
+    }
+  }
+
+  private void dispatch(HttpCall call, AdminCommand command) {
+    if (command.privileged()) {
       runPrivileged(call, command);
     } else if (command.large()) {
       runLarge(call, command);

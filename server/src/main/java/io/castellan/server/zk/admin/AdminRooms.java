@@ -1,6 +1,7 @@
 package io.castellan.server.zk.admin;
 
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricReading;
 import io.castellan.server.zk.ensemble.ZabPhase;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.peer.Ensemble;
@@ -10,6 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What administrators are shown, by four-letter words and by HTTP alike.
@@ -27,6 +30,11 @@ public record AdminRooms(
     ConfigSummary config,
     TraceMask trace,
     long startedMs) {
+  /** What commands report on a member of an ensemble that has no quorum. */
+  static final String NOT_SERVING = "This ZooKeeper instance is not currently serving requests";
+
+  private static final Logger log = LoggerFactory.getLogger(AdminRooms.class);
+
   /** Everything about a server that starts now. */
   public static AdminRooms of(
       Executor background,
@@ -56,14 +64,60 @@ public record AdminRooms(
             });
   }
 
+  /**
+   * Like {@link #look}, for a command that changes no server state. If it throws, that is logged
+   * and {@code onFailure} runs; an exception that reached a lane would stop the process.
+   */
+  <T> void query(Supplier<T> onLane, Consumer<T> inBackground, Runnable onFailure) {
+    lane()
+        .execute(
+            guarded(
+                () -> {
+                  T seen = onLane.get();
+                  background.execute(guarded(() -> inBackground.accept(seen), onFailure));
+                },
+                onFailure));
+  }
+
+  /** Wraps a task that changes no server state, as {@link #query} does. */
+  static Runnable guarded(Runnable task, Runnable onFailure) {
+    return () -> {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        log.error("An admin command failed; the server keeps running", e);
+        onFailure.run();
+      }
+    };
+  }
+
+  /**
+   * Whether admin commands are served: with a quorum, even on a leader that takes no clients
+   * ({@code leaderServes=no}), and in read-only mode. On the lane.
+   */
+  boolean isServing() {
+    return ensemble.isServing() || ensemble.isOpen();
+  }
+
+  /** The metrics that apply to the server's current role. On the lane. */
+  MetricReading readMetrics() {
+    return new MetricReading(
+        metrics.registry().read().values().stream()
+            .filter(
+                value ->
+                    !(value instanceof MetricReading.GaugeValue)
+                        || (isServing() && ServerGauges.appliesToRole(value.name(), ensemble)))
+            .toList());
+  }
+
   /** What monitors see. On the lane. */
   Monitored monitored() {
-    return new Monitored(ensemble.mode(), peerState(), metrics.registry().read());
+    return new Monitored(ensemble.mode(), peerState(), readMetrics());
   }
 
   /** In stock's words, which are not those for the modes. */
   private @Nullable String peerState() {
-    if (ensemble.isAlone()) {
+    if (ensemble.isAlone() || ensemble.isReadOnly()) {
       return null;
     }
     String doing =

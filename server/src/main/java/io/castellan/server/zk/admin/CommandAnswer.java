@@ -36,8 +36,13 @@ record CommandAnswer(
       return of(keys.get());
     } catch (RuntimeException e) {
       log.error("admin command failed", e);
-      return error(FAILED, "failed: see the server's log");
+      return failed();
     }
+  }
+
+  /** The response after an unexpected exception, which has been logged. */
+  static CommandAnswer failed() {
+    return error(FAILED, "failed: see the server's log");
   }
 
   static CommandAnswer of(Map<String, @Nullable Object> keys) {

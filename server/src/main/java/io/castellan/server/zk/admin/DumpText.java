@@ -2,11 +2,13 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.TextRelease;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.zk.ensemble.Leading;
 import io.castellan.server.zk.peer.Ensemble;
 import io.castellan.server.zk.request.Client;
 import io.castellan.server.zk.request.Clients;
 import io.castellan.server.zk.session.Session;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +21,13 @@ final class DumpText {
   static String of(TextRelease texts, Clients clients, Ensemble ensemble) {
     StringBuilder text = new StringBuilder("SessionTracker dump:\n");
     Clock clock = ensemble.lane().clock();
-    sessions(texts, text, ensemble, clock);
+    if (ensemble.isAlone()
+        || ensemble.role() instanceof Leading
+        || !texts.isFrom(TextRelease.R3_5)) {
+      sessions(texts, text, ensemble.sessions().byDeadline(), clock);
+    } else {
+      learnerSessions(texts, text, ensemble, clock);
+    }
     text.append("ephemeral nodes dump:\n");
     ephemerals(text, ensemble.tree().ephemerals().bySession());
     if (texts.isFrom(TextRelease.R3_5)) {
@@ -29,12 +37,45 @@ final class DumpText {
     return text.toString();
   }
 
-  private static void sessions(
+  /** Only the leader expires global sessions, so a learner lists their timeouts instead. */
+  private static void learnerSessions(
       TextRelease texts, StringBuilder text, Ensemble ensemble, Clock clock) {
-    var byDeadline = ensemble.sessions().byDeadline();
+    Map<Long, List<Session>> local = new TreeMap<>();
+    ensemble
+        .sessions()
+        .byDeadline()
+        .forEach(
+            (deadlineMs, together) ->
+                together.stream()
+                    .filter(Session::isLocal)
+                    .forEach(
+                        session ->
+                            local
+                                .computeIfAbsent(deadlineMs, key -> new ArrayList<>())
+                                .add(session)));
+    if (!local.isEmpty()) {
+      sessions(texts, text.append("Local "), local, clock);
+    }
+    Map<Long, Integer> global = new TreeMap<>(ensemble.tree().sessions());
+    text.append("Global Sessions(").append(global.size()).append("):\n");
+    global.forEach(
+        (id, timeoutMs) ->
+            text.append("0x")
+                .append(Long.toHexString(id))
+                .append('\t')
+                .append(timeoutMs)
+                .append("ms\n"));
+  }
+
+  private static void sessions(
+      TextRelease texts,
+      StringBuilder text,
+      Map<Long, ? extends Collection<Session>> byDeadline,
+      Clock clock) {
+    int count = byDeadline.values().stream().mapToInt(Collection::size).sum();
     text.append("Session Sets (")
         .append(byDeadline.size())
-        .append(texts.isFrom(TextRelease.R3_5) ? ")/(" + ensemble.sessions().count() : "")
+        .append(texts.isFrom(TextRelease.R3_5) ? ")/(" + count : "")
         .append("):\n");
     byDeadline.forEach(
         (deadlineMs, together) -> {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Commands about the ensemble that a server is in. Their keys and the order of these are stock's.
  */
 final class EnsembleCommands {
-  private static final String NOT_SERVING =
-      "This ZooKeeper instance is not currently serving requests";
+  /** The error of {@code leader} on a server that is standalone or read-only. */
+  static final String NO_PEER = "server is not initialized";
 
   private final AdminRooms rooms;
   private final Peers peers;
@@ -33,25 +33,23 @@ final class EnsembleCommands {
 
   List<AdminCommand> all() {
     return List.of(
-        get(List.of("leader", "lead"), whileServing(this::leader)),
-        get(List.of("observers", "obsr"), whileServing(this::observers)),
-        get(List.of("observer_connection_stat_reset", "orst"), whileServing(LinkedHashMap::new)),
-        get(List.of("voting_view"), whileServing(this::votingView)),
         get(
-            List.of("zabstate"),
-            (call, answer) -> rooms.look(() -> CommandAnswer.lookedUp(this::zabState), answer)));
+            List.of("leader", "lead"),
+            (call, answer) ->
+                rooms.look(
+                    () ->
+                        rooms.ensemble().isReadOnly()
+                            ? CommandAnswer.error(NO_PEER)
+                            : CommandAnswer.lookedUp(this::leader),
+                    answer)),
+        get(List.of("observers", "obsr"), onLane(this::observers)),
+        get(List.of("observer_connection_stat_reset", "orst"), onLane(LinkedHashMap::new)),
+        get(List.of("voting_view"), onLane(this::votingView)),
+        AdminCommand.always(List.of("zabstate"), onLane(this::zabState)));
   }
 
-  private AdminCommand.Action whileServing(Supplier<Map<String, @Nullable Object>> keys) {
-    return (call, answer) ->
-        rooms.look(
-            () -> isServing() ? CommandAnswer.lookedUp(keys) : CommandAnswer.error(NOT_SERVING),
-            answer);
-  }
-
-  /** A leader that has no clients ({@code leaderServes=no}) answers administrators all the same. */
-  private boolean isServing() {
-    return rooms.ensemble().isServing() || rooms.ensemble().isOpen();
+  private AdminCommand.Action onLane(Supplier<Map<String, @Nullable Object>> keys) {
+    return (call, answer) -> rooms.look(() -> CommandAnswer.lookedUp(keys), answer);
   }
 
   private Map<String, @Nullable Object> leader() {
@@ -95,7 +93,7 @@ final class EnsembleCommands {
     Map<String, Object> voters = new TreeMap<>();
     Membership membership = peers.membership();
     for (ServerLine server : membership.servers()) {
-      if (!server.observer()) {
+      if (!server.observer() && !rooms.ensemble().isReadOnly()) {
         Map<String, Object> voter = new LinkedHashMap<>();
         voter.put("server_addresses", quorumAddresses(server));
         voter.put("election_addresses", electionAddresses(server));

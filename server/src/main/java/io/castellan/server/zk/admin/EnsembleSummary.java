@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 public record EnsembleSummary(String clientHost, int initLimit, int syncLimit, ServerLine own) {
   private static final int ELECTION = 3;
 
-  /** The end of the text of {@code conf}. */
-  String text(Membership membership) {
+  /** The end of the text of {@code conf}; a read-only server leaves out the membership. */
+  String text(Membership membership, boolean readOnly) {
     ServerLine now = membership.find(own.id());
     ServerLine line = now == null ? own : now;
     return "initLimit="
@@ -29,8 +29,7 @@ public record EnsembleSummary(String clientHost, int initLimit, int syncLimit, S
         + quorumPorts(line)
         + "\npeerType="
         + (line.observer() ? 1 : 0)
-        + "\nmembership: \n"
-        + membership.text();
+        + (readOnly ? "\n" : "\nmembership: \n" + membership.text());
   }
 
   private static String electionPorts(ServerLine line) {

@@ -5,14 +5,15 @@ import io.castellan.server.config.TextRelease;
 import io.castellan.server.zk.peer.Peers;
 import io.castellan.server.zk.tree.DigestHistory;
 import io.castellan.zk.protocol.net.FourLetterWord;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Answers four-letter words. Its methods are for any thread. */
 public final class FourLetterWords {
   /** Of a member of an ensemble that has no leader. */
-  private static final String NOT_SERVING =
-      "This ZooKeeper instance is not currently serving requests\n";
+  private static final String NOT_SERVING = AdminRooms.NOT_SERVING + "\n";
 
   private final AdminRooms rooms;
   private final FourLetterWhitelist whitelist;
@@ -61,13 +62,17 @@ public final class FourLetterWords {
       case ENVI -> answer.accept(Environment.text(texts));
       case GTMK -> answer.accept(Long.toString(rooms.trace().get()));
       case CONF ->
-          rooms.look(this::ofTheEnsemble, more -> answer.accept(rooms.config().text(texts) + more));
-      case DIRS -> rooms.background().execute(() -> answer.accept(rooms.config().directories()));
+          whileServing(answer, this::ofTheEnsemble, more -> rooms.config().text(texts) + more);
+      case DIRS -> whileServing(answer, rooms::config, ConfigSummary::directories);
       case SRVR -> onLane(answer, () -> StatText.server(texts, clients, ensemble));
       case STAT -> onLane(answer, () -> StatText.serverAndClients(texts, clients, ensemble));
       case CONS -> onLane(answer, () -> StatText.connections(clients));
       case DUMP -> onLane(answer, () -> DumpText.of(texts, clients, ensemble));
-      case HASH -> onLane(answer, this::digests);
+      // Apache ZooKeeper ends the not-serving text without a line break for this word alone.
+      case HASH ->
+          onLane(
+              text -> answer.accept(text.equals(NOT_SERVING) ? AdminRooms.NOT_SERVING : text),
+              this::digests);
       case WCHS -> onLane(answer, () -> WatchText.summary(clients, ensemble.watches()));
       case WCHC -> onLane(answer, () -> WatchText.bySession(clients));
       case WCHP -> onLane(answer, () -> WatchText.byPath(ensemble.watches()));
@@ -95,7 +100,9 @@ public final class FourLetterWords {
   private String ofTheEnsemble() {
     Peers peers = rooms.ensemble().peers();
     EnsembleSummary summary = rooms.config().ensemble();
-    return peers == null || summary == null ? "" : summary.text(peers.membership());
+    return peers == null || summary == null
+        ? ""
+        : summary.text(peers.membership(), rooms.ensemble().isReadOnly());
   }
 
   /** By this, clients that only read find a server that does more. */
@@ -107,30 +114,32 @@ public final class FourLetterWords {
   }
 
   private void monitor(Consumer<String> answer) {
-    rooms
-        .lane()
-        .execute(
-            () -> {
-              if (rooms.ensemble().isOpen()) {
-                monitorServing(answer);
-              } else {
-                answer.accept(NOT_SERVING);
-              }
-            });
-  }
-
-  private void monitorServing(Consumer<String> answer) {
     if (texts.isFrom(TextRelease.R3_9)) {
-      rooms.look(rooms::monitored, seen -> answer.accept(MonitorText.of(seen)));
+      whileServing(answer, rooms::monitored, MonitorText::of);
     } else {
-      rooms.look(
+      whileServing(
+          answer,
           () -> OldMonitorText.counted(texts, rooms),
-          counted -> answer.accept(counted + OldMonitorText.found(texts, rooms)));
+          counted -> counted + OldMonitorText.found(texts, rooms));
     }
   }
 
+  /** Reads on the ensemble lane and builds the text in the background, if clients are served. */
+  private <T> void whileServing(
+      Consumer<String> answer, Supplier<T> onLane, Function<T, String> inBackground) {
+    rooms.query(
+        () -> rooms.ensemble().isOpen() ? Optional.of(onLane.get()) : Optional.<T>empty(),
+        seen -> answer.accept(seen.map(inBackground).orElse(NOT_SERVING)),
+        () -> answer.accept(""));
+  }
+
   private void onLane(Consumer<String> answer, Supplier<String> text) {
-    rooms.lane().execute(() -> answer.accept(rooms.ensemble().isOpen() ? text.get() : NOT_SERVING));
+    rooms
+        .lane()
+        .execute(
+            AdminRooms.guarded(
+                () -> answer.accept(rooms.ensemble().isOpen() ? text.get() : NOT_SERVING),
+                () -> answer.accept("")));
   }
 
   private String digests() {

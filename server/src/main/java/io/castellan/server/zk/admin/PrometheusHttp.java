@@ -57,7 +57,11 @@ public final class PrometheusHttp implements HttpService, AutoCloseable {
       return;
     }
     switch (call.method()) {
-      case "GET", "HEAD" -> rooms.look(rooms.metrics().registry()::read, r -> answer(call, r));
+      case "GET", "HEAD" ->
+          rooms.query(
+              rooms::readMetrics,
+              reading -> answer(call, reading),
+              () -> call.answer(CommandAnswer.FAILED, null, ""));
       default -> call.answer(METHOD_NOT_ALLOWED, null, "");
     }
   }

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.admin;
 
+import static io.castellan.server.zk.admin.AdminCommand.always;
 import static io.castellan.server.zk.admin.AdminCommand.get;
 import static io.castellan.server.zk.admin.AdminCommand.large;
 
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -41,19 +43,19 @@ final class ServerCommands {
     return List.of(
         get(List.of("configuration", "conf", "config"), background(rooms.config()::keys)),
         get(List.of("dirs"), background(rooms.config()::directoryKeys)),
-        get(List.of("environment", "env", "envi"), background(Environment::keys)),
+        always(List.of("environment", "env", "envi"), background(Environment::keys)),
         get(
             List.of("initial_configuration", "icfg"),
             background(() -> one("initial_configuration", rooms.config().initialText()))),
-        get(List.of("system_properties", "sysp"), background(ServerCommands::systemProperties)),
-        get(List.of("get_trace_mask", "gtmk"), now(() -> one("tracemask", rooms.trace().get()))),
-        get(List.of("set_trace_mask", "stmk"), this::setTraceMask),
+        always(List.of("system_properties", "sysp"), background(ServerCommands::systemProperties)),
+        always(List.of("get_trace_mask", "gtmk"), now(() -> one("tracemask", rooms.trace().get()))),
+        always(List.of("set_trace_mask", "stmk"), this::setTraceMask),
         get(List.of("hash"), onLane(this::digests)),
         get(
             List.of("is_read_only", "isro"),
             onLane(() -> one("read_only", rooms.ensemble().isReadOnly()))),
         get(List.of("last_snapshot", "lsnp"), now(this::lastSnapshot)),
-        get(List.of("monitor", "mntr"), this::monitor),
+        always(List.of("monitor", "mntr"), this::monitor),
         get(List.of("ruok"), now(LinkedHashMap::new)),
         get(List.of("server_stats", "srvr"), onLaneThenSizes(this::serverStats)),
         get(List.of("stat_reset", "srst"), onLane(this::resetStats)),
@@ -65,7 +67,7 @@ final class ServerCommands {
     return List.of(
         get(
             List.of("leader", "lead"),
-            (call, answer) -> answer.accept(CommandAnswer.error("server is not initialized"))),
+            (call, answer) -> answer.accept(CommandAnswer.error(EnsembleCommands.NO_PEER))),
         get(List.of("observers", "obsr"), now(ServerCommands::observers)),
         get(List.of("observer_connection_stat_reset", "orst"), now(LinkedHashMap::new)),
         get(List.of("voting_view"), now(() -> one("current_config", Map.of()))),
@@ -155,19 +157,30 @@ final class ServerCommands {
     return keys;
   }
 
+  /**
+   * Without a quorum Apache ZooKeeper responds with status 500 to this command, and to no other.
+   */
   private void monitor(HttpCall call, Consumer<CommandAnswer> answer) {
-    rooms.look(
-        rooms::monitored,
-        seen -> {
-          Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-          keys.put("version", ServerVersion.TEXT);
-          keys.put("server_state", seen.mode());
-          if (seen.peerState() != null) {
-            keys.put("peer_state", seen.peerState());
-          }
-          FlatMetrics.forEach(seen.reading(), keys::put);
-          answer.accept(CommandAnswer.of(keys));
-        });
+    rooms.query(
+        () -> rooms.isServing() ? Optional.of(rooms.monitored()) : Optional.<Monitored>empty(),
+        seen ->
+            answer.accept(
+                seen.map(ServerCommands::monitorKeys)
+                    .map(CommandAnswer::of)
+                    .orElseGet(
+                        () -> CommandAnswer.error(CommandAnswer.FAILED, AdminRooms.NOT_SERVING))),
+        () -> answer.accept(CommandAnswer.failed()));
+  }
+
+  private static Map<String, @Nullable Object> monitorKeys(Monitored seen) {
+    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
+    keys.put("version", ServerVersion.TEXT);
+    keys.put("server_state", seen.mode());
+    if (seen.peerState() != null) {
+      keys.put("peer_state", seen.peerState());
+    }
+    FlatMetrics.forEach(seen.reading(), keys::put);
+    return keys;
   }
 
   private Map<String, @Nullable Object> resetStats() {

@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zk.ensemble.Leading;
 import io.castellan.server.zk.ensemble.LearnerTable;
+import io.castellan.server.zk.ensemble.Observing;
 import io.castellan.server.zk.metrics.NamespaceBytes;
 import io.castellan.server.zk.metrics.ProposalSizes;
 import io.castellan.server.zk.peer.Ensemble;
@@ -65,6 +66,7 @@ public final class ServerGauges {
   private static void ofQuorum(MetricRegistry registry, Ensemble ensemble) {
     Peers peers = Objects.requireNonNull(ensemble.peers(), "other servers");
     ProposalSizes sizes = peers.metrics().proposalSizes();
+    registry.gauge("observer_master_id", peers::learnerMasterId);
     registry.gauge("quorum_size", () -> peers.membership().voters().size());
     registry.gauge("last_proposal_size", sizes::last);
     registry.gauge("min_proposal_size", sizes::min);
@@ -81,6 +83,25 @@ public final class ServerGauges {
     registry.gauge(
         "synced_non_voting_followers",
         () -> ensemble.role() instanceof Leading leading ? leading.nonVotingFollowers() : 0);
+  }
+
+  /** Whether Apache ZooKeeper reports this gauge in the role that the server has now. */
+  static boolean appliesToRole(String gauge, Ensemble ensemble) {
+    return switch (gauge) {
+      case "learners",
+          "synced_followers",
+          "synced_non_voting_followers",
+          "pending_syncs",
+          "leader_uptime",
+          "last_proposal_size",
+          "min_proposal_size",
+          "max_proposal_size" ->
+          ensemble.role() instanceof Leading;
+      case "synced_observers" -> ensemble.role().learners() != null;
+      case "observer_master_id" -> ensemble.role() instanceof Observing;
+      case "quorum_size" -> !ensemble.isReadOnly();
+      default -> true;
+    };
   }
 
   /** Nobody but a leader has learners. */

@@ -29,6 +29,9 @@ public interface Peers {
   /** Where this server reaches its leader, empty when it has none. */
   String leaderAddress();
 
+  /** The id of the server that this learner is connected to: the leader or an observer master. */
+  long learnerMasterId();
+
   /** What this server counts of the others. */
   QuorumMetrics metrics();
 }

@@ -22,6 +22,7 @@ final class LeaderDial {
   private final int pauseMs;
   private final long limitMs;
   private long current;
+  private @Nullable InetSocketAddress connectedAddress;
 
   /** Makes one connection, see {@link PeerPort#dial}. */
   @FunctionalInterface
@@ -72,6 +73,11 @@ final class LeaderDial {
     dial(new Attempt(++current, addresses, 0, untilMs, connected, failed));
   }
 
+  /** The address of the last successful attempt; null before the first. */
+  @Nullable InetSocketAddress connectedAddress() {
+    return connectedAddress;
+  }
+
   /** Nobody wants the connection any more. */
   void cancel() {
     current++;
@@ -100,6 +106,7 @@ final class LeaderDial {
     } else if (attempt.number != current) {
       connection.close();
     } else {
+      connectedAddress = attempt.address();
       attempt.connected.accept(connection);
     }
   }

@@ -19,6 +19,7 @@ import io.castellan.server.zk.store.MemberStore;
 import io.castellan.server.zk.txn.SessionCheck;
 import io.castellan.server.zk.txn.TxnPlanner;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +49,7 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
   private final QuorumMetrics metrics;
   private final Traffic traffic;
   private final OwnPorts ports;
+  private final int observerMasterPort;
 
   /**
    * @param snapshotLane where snapshots are written
@@ -76,6 +78,7 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
     this.history = new MemberHistory(ensemble, snapshotLane, store);
     this.logs = store.loggedHistory();
     this.metrics = metrics;
+    this.observerMasterPort = roles.observerMasterPort();
     this.roster =
         new MemberRoster(
             ensemble,
@@ -167,6 +170,21 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
   @Override
   public String leaderAddress() {
     return links.leaderAddress();
+  }
+
+  @Override
+  public long learnerMasterId() {
+    InetSocketAddress dialed = links.dialedAddress();
+    if (dialed != null && dialed.getPort() == observerMasterPort) {
+      for (ServerLine server : membership().servers()) {
+        if (!server.observer()
+            && server.id() != leader()
+            && server.addresses().get(0).host().equals(dialed.getHostString())) {
+          return server.id();
+        }
+      }
+    }
+    return leader();
   }
 
   @Override

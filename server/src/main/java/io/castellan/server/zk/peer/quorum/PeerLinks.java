@@ -144,6 +144,11 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     return connection == null ? null : connection.traffic();
   }
 
+  /** The address that was dialed for the last connection to a leader or an observer master. */
+  @Nullable InetSocketAddress dialedAddress() {
+    return dial.connectedAddress();
+  }
+
   /** Where the leader is, as {@code /address:port}; empty when there is none. */
   String leaderAddress() {
     PeerConnection connection = leader;

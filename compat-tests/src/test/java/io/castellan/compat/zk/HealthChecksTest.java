@@ -1,0 +1,165 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.LeakCheck;
+import io.castellan.compat.harness.Probe;
+import io.castellan.compat.harness.StockRelease;
+import io.castellan.compat.harness.Waiting;
+import io.castellan.compat.harness.Workspace;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Admin commands and four-letter words report each state of a member as Apache ZooKeeper does. */
+@ExtendWith(LeakCheck.class)
+class HealthChecksTest {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final String NOT_SERVING =
+      "This ZooKeeper instance is not currently serving requests";
+  private static final Pattern STATUS_FIELD = Pattern.compile("\"(command|error)\" : (.*[^,\\s])");
+  private static final List<String> WORDS =
+      List.of(
+          "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", "ruok",
+          "srst", "srvr", "stat", "wchc", "wchp", "wchs");
+  private static final List<String> COMMANDS =
+      List.of(
+          "conf",
+          "cons",
+          "crst",
+          "dirs",
+          "dump",
+          "envi",
+          "gtmk",
+          "hash",
+          "icfg",
+          "isro",
+          "lead",
+          "lsnp",
+          "monitor",
+          "obsr",
+          "orst",
+          "ruok",
+          "server_stats",
+          "srst",
+          "srvr",
+          "stat",
+          "stmk?traceMask=306",
+          "sysp",
+          "voting_view",
+          "wchc",
+          "wchp",
+          "wchs",
+          "zabstate");
+  private static final List<String> ROLE_METRICS =
+      List.of(
+          "last_proposal_size",
+          "leader_uptime",
+          "learners",
+          "max_proposal_size",
+          "min_proposal_size",
+          "observer_master_id",
+          "peer_state",
+          "pending_syncs",
+          "quorum_size",
+          "synced_followers",
+          "synced_non_voting_followers",
+          "synced_observers",
+          "znode_count");
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void everyStateIsReportedAsByApache() throws Exception {
+    Map<String, String> apache = observe(StockRelease.ZOOKEEPER_3_9_6);
+    Map<String, String> castellan = observe(null);
+    apache.forEach((check, expected) -> assertEquals(expected, castellan.get(check), check));
+    assertTrue(String.valueOf(castellan.get("no quorum: /commands/ruok")).contains(NOT_SERVING));
+  }
+
+  /** Takes two voters and an observer through all states; a null release is Castellan. */
+  private Map<String, String> observe(@Nullable StockRelease release) throws Exception {
+    Map<String, String> results = new TreeMap<>();
+    try (Workspace workspace = new Workspace("health");
+        Members members =
+            new Members(
+                workspace.directory("ensemble"),
+                2,
+                1,
+                "admin.enableServer=true",
+                "admin.serverAddress=127.0.0.1",
+                "4lw.commands.whitelist=*")) {
+      members.addJvmOptions("-Dreadonlymode.enabled=true");
+      Map<Integer, @Nullable StockRelease> voters = new HashMap<>();
+      voters.put(1, release);
+      voters.put(2, release);
+      members.start(voters);
+      members.addJvmOptions("-Dreadonlymode.enabled=false");
+      members.start(3, release);
+      members.awaitLeader(2);
+      record("follower", members, 1, results);
+      record("leader", members, 2, results);
+      record("observer", members, 3, results);
+
+      members.kill(1);
+      Waiting.until("read-only mode", LIMIT, () -> members.mode(2).equals("read-only"));
+      record("read-only former leader", members, 2, results);
+      Waiting.until("the observer to stop serving", LIMIT, () -> members.mode(3).isEmpty());
+      record("no quorum", members, 3, results);
+    }
+    return results;
+  }
+
+  private void record(String state, Members members, int id, Map<String, String> results)
+      throws IOException, InterruptedException {
+    for (String word : WORDS) {
+      String text = Probe.fourLetterWord(members.port(id), word);
+      String summary =
+          text.contains(NOT_SERVING) || word.equals("isro") || word.equals("ruok")
+              ? text
+              : "membership="
+                  + text.contains("membership: ")
+                  + " learnerDump="
+                  + text.contains("Global Sessions(")
+                  + ROLE_METRICS.stream().filter(key -> text.contains("zk_" + key + "\t")).toList();
+      results.put(state + ": " + word, summary);
+    }
+    for (String command : COMMANDS) {
+      URI uri = URI.create("http://127.0.0.1:" + members.adminPort(id) + "/commands/" + command);
+      HttpResponse<String> response =
+          http.send(
+              HttpRequest.newBuilder(uri).timeout(LIMIT).build(),
+              HttpResponse.BodyHandlers.ofString());
+      results.put(
+          state + ": /commands/" + command,
+          response.statusCode() == 200
+              ? summarize(response.body())
+              : "status " + response.statusCode());
+    }
+  }
+
+  private static String summarize(String json) {
+    Map<String, String> fields = new TreeMap<>();
+    Matcher matcher = STATUS_FIELD.matcher(json);
+    while (matcher.find()) {
+      fields.put(matcher.group(1), matcher.group(2));
+    }
+    return fields
+        + " "
+        + ROLE_METRICS.stream().filter(key -> json.contains("\"" + key + "\" :")).toList();
+  }
+}
