@@ -227,7 +227,7 @@ final class DrivenServer implements SessionEnd {
       ask(xid, OpCode.ERROR, Refusal.UNKNOWN, writer -> {});
     }
 
-    private void ask(int xid, OpCode op, RequestHandler<?> handler, Consumer<JuteWriter> body) {
+    void ask(int xid, OpCode op, RequestHandler<?> handler, Consumer<JuteWriter> body) {
       ByteBuf bytes = Unpooled.buffer();
       body.accept(new JuteWriter(bytes));
       ClientRequest request =

@@ -1,0 +1,85 @@
+package io.castellan.server.zk.request;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.Sync;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** An unexpected exception in a request handler does not stop the ensemble lane. */
+class FailingHandlerTest {
+  private final DrivenServer server = new DrivenServer();
+
+  @Test
+  void aFailingReadGetsAnErrorAndTheConnectionStays() {
+    DrivenServer.TestClient client = server.connect().open(10_000);
+    client.ask(1, OpCode.SYNC, new FailingRead(), new Sync.Request("/")::write);
+    client.ping();
+    server.settle();
+    assertEquals(
+        List.of(KeeperError.MARSHALLING_ERROR.code(), KeeperError.OK.code()), client.errors());
+    assertFalse(client.closed);
+  }
+
+  @Test
+  void aCommittedWriteIsNotReportedAsFailed() {
+    DrivenServer.TestClient client = server.connect().open(10_000);
+    DrivenServer.TestClient other = server.connect().open(10_000);
+    client.ask(
+        1,
+        OpCode.CREATE,
+        new FailingWrite(),
+        new Create.Request("/node", null, Acl.OPEN, 0)::write);
+    server.settle();
+    assertEquals(List.of(), client.errors());
+    assertTrue(client.closed);
+    assertNotNull(server.ensemble.tree().image().find("/node"));
+
+    other.ping();
+    server.settle();
+    assertEquals(List.of(KeeperError.OK.code()), other.errors());
+  }
+
+  private static final class FailingRead implements ReadHandler<Sync.Request> {
+    @Override
+    public Sync.Request decode(JuteReader reader) {
+      return Sync.Request.read(reader);
+    }
+
+    @Override
+    public String shortName() {
+      return "SYNC";
+    }
+
+    @Override
+    public ResponseBody answer(Sync.Request request, Client client) {
+      throw new IllegalStateException("injected failure");
+    }
+  }
+
+  private static final class FailingWrite implements WriteHandler<Create.Request> {
+    @Override
+    public Create.Request decode(JuteReader reader) {
+      return Create.Request.read(reader);
+    }
+
+    @Override
+    public String shortName() {
+      return "CREA";
+    }
+
+    @Override
+    public ResponseBody answer(Create.Request request, PlannedTxn planned) {
+      throw new IllegalStateException("injected failure");
+    }
+  }
+}
