@@ -44,6 +44,7 @@ import io.castellan.server.zk.request.SilentClients;
 import io.castellan.server.zk.session.SessionIds;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.DataDirectories;
+import io.castellan.server.zk.store.DeletedFileMonitor;
 import io.castellan.server.zk.tree.Change;
 import io.castellan.server.zk.tree.TreeRules;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -135,6 +136,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       directories.recover(tree, committedLog::add);
     }
 
+    parts.push(() -> directories.snapshotIfFilesAreMissing(tree)); // closed after the lanes
     Lane snapshotLane = lane("zk-snapshot", clock, onFailure);
     Lane logLane = lane("zk-txnlog", clock, onFailure);
     Lane lane = lane("zk-ensemble", clock, onFailure);
@@ -220,6 +222,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
     directories.schedulePurge(snapshotLane, config.purge());
     directories.makeLogsInAdvance(snapshotLane);
+    logLane.execute(
+        new DeletedFileMonitor(
+                directories, logLane, () -> lane.execute(ensemble::takeSnapshotIfIdle))
+            ::start);
     AdminRooms admin =
         AdminRooms.of(
             adminLane,

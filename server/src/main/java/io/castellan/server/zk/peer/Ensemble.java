@@ -435,6 +435,13 @@ public final class Ensemble {
     }
   }
 
+  /** Starts a snapshot unless one is being written or the state is about to be replaced. */
+  public void takeSnapshotIfIdle() {
+    if (!snapshots.isBusy()) {
+      takeSnapshot();
+    }
+  }
+
   private void takeSnapshot() {
     if (steppingOrWaiting) {
       return; // the state may be about to be replaced; the next one will do

@@ -39,6 +39,11 @@ public final class Snapshots {
     this.metrics = metrics;
   }
 
+  /** Whether {@link #take} would skip a snapshot now. */
+  boolean isBusy() {
+    return busy.get();
+  }
+
   /** The last one that was written, or null while there is none. */
   public @Nullable Written last() {
     return last;

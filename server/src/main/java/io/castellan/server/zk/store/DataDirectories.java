@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +49,7 @@ public final class DataDirectories implements AutoCloseable {
   private final TxnLog txnLog;
   private final StoreMetrics metrics;
   private final SnapshotSettings snapshotSettings;
+  private @Nullable EpochFiles epochs;
 
   private DataDirectories(
       ZooDisk disk,
@@ -160,6 +162,7 @@ public final class DataDirectories implements AutoCloseable {
       writeSnapshot(new SnapshotImage(0, tree.sessions(), tree.image()));
     }
     layout.deleteInitialize();
+    txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
     if (tree.digestMismatchCount() > 0) {
       log.error(
           "the tree is not what log and snapshot say it was digestMismatches={} dir={}",
@@ -174,12 +177,44 @@ public final class DataDirectories implements AutoCloseable {
    * @param logSizeFactor how much of the log is read for a learner, in parts of a snapshot
    */
   public MemberStore memberStore(double logSizeFactor) {
-    return new MemberStore(
-        layout,
-        new StoreSettings(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
-        clock::nanoTime,
-        logSizeFactor,
-        this::writeSnapshot);
+    MemberStore store =
+        new MemberStore(
+            layout,
+            new StoreSettings(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
+            clock::nanoTime,
+            logSizeFactor,
+            this::writeSnapshot,
+            txnLog.recoveryFiles());
+    epochs = store.epochs();
+    return store;
+  }
+
+  /** Creates the directories and the epoch files again if they were deleted. On the txnlog lane. */
+  void restoreDerivedFiles() {
+    layout.recreateIfDeleted();
+    if (epochs != null) {
+      epochs.restoreIfDeleted();
+    }
+  }
+
+  /** Returns the snapshot and logs that a restart would need and that were deleted. */
+  List<Path> findMissingFiles() {
+    return txnLog.recoveryFiles().findMissing();
+  }
+
+  /**
+   * Writes a last snapshot if files that a restart needs were deleted since {@link
+   * DeletedFileMonitor} looked. After the lanes have stopped.
+   */
+  public void snapshotIfFilesAreMissing(ZnodeTree tree) {
+    List<Path> missing = findMissingFiles();
+    if (!missing.isEmpty()) {
+      log.warn(
+          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before shutdown files={}",
+          missing);
+      restoreDerivedFiles();
+      writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
+    }
   }
 
   /**
@@ -215,7 +250,7 @@ public final class DataDirectories implements AutoCloseable {
 
   /** Writes a snapshot, and returns where it lies. On the snapshot lane. */
   public Path writeSnapshot(SnapshotImage image) {
-    return SnapshotWriter.write(layout, new ImageSource(image), snapshotSettings);
+    return write(image, snapshotSettings, () -> true);
   }
 
   /**
@@ -224,7 +259,7 @@ public final class DataDirectories implements AutoCloseable {
    * @param awaited whether somebody does by now
    */
   public Path writeSnapshot(SnapshotImage image, BooleanSupplier awaited) {
-    return SnapshotWriter.write(layout, new ImageSource(image), snapshotSettings, awaited);
+    return write(image, snapshotSettings, awaited);
   }
 
   /**
@@ -232,7 +267,14 @@ public final class DataDirectories implements AutoCloseable {
    * digest before it, as stock writes it when digests are off. On the snapshot lane.
    */
   public Path writeSnapshotToSend(SnapshotImage image) {
-    return SnapshotWriter.write(layout, new ImageSource(image), snapshotSettings.toSend());
+    return write(image, snapshotSettings.toSend(), () -> true);
+  }
+
+  private Path write(SnapshotImage image, SnapshotSettings settings, BooleanSupplier awaited) {
+    layout.recreateIfDeleted();
+    Path file = SnapshotWriter.write(layout, new ImageSource(image), settings, awaited);
+    txnLog.recoveryFiles().onSnapshotWritten(new StoreLayout.ZxidFile(file, image.zxid()));
+    return file;
   }
 
   /** Purges from time to time, on the snapshot lane, which has not started yet. */
@@ -248,7 +290,10 @@ public final class DataDirectories implements AutoCloseable {
     try {
       Purge.run(layout, settings.retainCount());
     } catch (StorageException e) {
-      log.error("purge failed: {}", e.getMessage());
+      log.error(
+          "Autopurge failed and will run again in {} h; check the data directory: {}",
+          settings.intervalHours(),
+          e.getMessage());
     }
     lane.schedule(TimeUnit.HOURS.toMillis(settings.intervalHours()), () -> purge(lane, settings));
   }

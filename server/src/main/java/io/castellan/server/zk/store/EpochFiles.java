@@ -5,15 +5,21 @@ import io.castellan.server.storage.Directories;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The two numbers that a member of an ensemble must never forget: the highest epoch that it has
  * promised to a leader, and the epoch whose history it has (Zab 1.0). Each is a decimal number in a
- * file of its own, replaced as a whole. Owned by the ensemble lane.
+ * file of its own, replaced as a whole. Read at start, then owned by the txnlog lane.
  */
 public final class EpochFiles {
+  private static final Logger log = LoggerFactory.getLogger(EpochFiles.class);
   private static final int EPOCH_SHIFT = 32;
 
   /** Of 3.4: it stands while a snapshot of a new epoch is there and its epoch not yet written. */
@@ -22,6 +28,10 @@ public final class EpochFiles {
   private final Path updating;
   private final Checkpoint accepted;
   private final Checkpoint current;
+  private final Runnable ensureDirectory;
+
+  /** The epoch that each file is known to hold. */
+  private final Map<Checkpoint, Long> stored = new LinkedHashMap<>();
 
   /**
    * The files in this directory, which need not exist.
@@ -29,6 +39,14 @@ public final class EpochFiles {
    * @param snapshotDirectory that of the {@link StoreLayout}
    */
   public EpochFiles(Path snapshotDirectory) {
+    this(snapshotDirectory, () -> {});
+  }
+
+  /**
+   * @param ensureDirectory runs before each write, to create the directory if it was deleted
+   */
+  EpochFiles(Path snapshotDirectory, Runnable ensureDirectory) {
+    this.ensureDirectory = ensureDirectory;
     this.updating = snapshotDirectory.resolve(UPDATING);
     this.accepted = new Checkpoint(snapshotDirectory.resolve("acceptedEpoch"));
     this.current = new Checkpoint(snapshotDirectory.resolve("currentEpoch"));
@@ -44,7 +62,8 @@ public final class EpochFiles {
 
   /**
    * Reads both, and writes what is missing: a server of 3.4 or one that was alone has no such
-   * files, and a crash may have come between a history and its epoch.
+   * files, and a crash may have come between a history and its epoch. An empty or zeroed file
+   * counts as missing. A rebuilt epoch is the highest that the other files prove.
    *
    * @param lastZxid of the last transaction in the log; -1 when the data is lost, then nothing is
    *     written
@@ -56,10 +75,14 @@ public final class EpochFiles {
     OptionalLong written = currentEpoch();
     long currentEpoch = written.orElse(logEpoch);
     OptionalLong promised = acceptedEpoch();
-    long acceptedEpoch = promised.orElse(logEpoch);
+
     if (logEpoch > currentEpoch) {
       currentEpoch = interrupted(logEpoch, currentEpoch, promised.orElse(-1));
     }
+    long acceptedEpoch =
+        promised.isPresent()
+            ? promised.getAsLong()
+            : Math.max(currentEpoch, parse(accepted.path(), accepted.readTemporary()).orElse(0));
     if (acceptedEpoch < currentEpoch) {
       throw StorageException.corrupt(
           accepted.path(),
@@ -71,6 +94,14 @@ public final class EpochFiles {
       }
       if (promised.isEmpty()) {
         writeAcceptedEpoch(acceptedEpoch);
+      }
+      stored.put(accepted, acceptedEpoch);
+      stored.put(current, currentEpoch);
+      if (written.isEmpty() && acceptedEpoch > 0) {
+        logRebuilt(current, currentEpoch);
+      }
+      if (promised.isEmpty() && acceptedEpoch > 0) {
+        logRebuilt(accepted, acceptedEpoch);
       }
     }
     Directories.delete(updating);
@@ -139,16 +170,43 @@ public final class EpochFiles {
 
   /** Stores the accepted epoch; on return it is on stable storage. */
   public void writeAcceptedEpoch(long epoch) {
-    accepted.write(Long.toString(epoch));
+    write(accepted, epoch);
   }
 
   /** Stores the current epoch; on return it is on stable storage. */
   public void writeCurrentEpoch(long epoch) {
-    current.write(Long.toString(epoch));
+    write(current, epoch);
+  }
+
+  /** Writes the files again that were deleted under the running server. */
+  void restoreIfDeleted() {
+    for (Checkpoint file : List.of(accepted, current)) {
+      Long epoch = stored.get(file);
+      if (epoch != null && Files.notExists(file.path())) {
+        write(file, epoch);
+        log.warn(
+            "An epoch file was deleted and has been written again file={} epoch={}",
+            file.path(),
+            epoch);
+      }
+    }
+  }
+
+  private void write(Checkpoint file, long epoch) {
+    ensureDirectory.run();
+    file.write(Long.toString(epoch));
+    stored.put(file, epoch);
+  }
+
+  private static void logRebuilt(Checkpoint file, long epoch) {
+    log.warn(
+        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files file={} epoch={}",
+        file.path(),
+        epoch);
   }
 
   private static OptionalLong parse(Path path, @Nullable String text) {
-    if (text == null) {
+    if (text == null || text.trim().isEmpty()) { // trim() also removes zero bytes
       return OptionalLong.empty();
     }
     try {

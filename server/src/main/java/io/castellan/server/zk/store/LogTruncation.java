@@ -3,13 +3,18 @@ package io.castellan.server.zk.store;
 import io.castellan.server.storage.AppendFile;
 import io.castellan.server.storage.Directories;
 import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes back transactions that a new leader does not have. To be called while no log is open; the
  * caller recovers afterwards.
  */
 public final class LogTruncation {
+  private static final Logger log = LoggerFactory.getLogger(LogTruncation.class);
+
   private LogTruncation() {}
 
   /**
@@ -29,7 +34,7 @@ public final class LogTruncation {
           layout.snapshotDirectory(), "no snapshot to go back to zxid 0x" + Long.toHexString(zxid));
     }
     for (int i = snapshots.size() - 1; snapshots.get(i).zxid() > zxid; i--) {
-      Directories.delete(snapshots.get(i).path());
+      delete(snapshots.get(i).path());
     }
     cutLogs(layout, zxid, maxLengthBytes);
   }
@@ -40,7 +45,7 @@ public final class LogTruncation {
     for (int i = logs.size() - 1; i >= 0; i--) {
       StoreLayout.ZxidFile file = logs.get(i);
       if (file.zxid() > zxid) {
-        Directories.delete(file.path());
+        delete(file.path());
       } else {
         cut(file, zxid, maxLengthBytes);
         return;
@@ -52,7 +57,7 @@ public final class LogTruncation {
   static void deleteLogs(StoreLayout layout) {
     List<StoreLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0; i--) {
-      Directories.delete(logs.get(i).path());
+      delete(logs.get(i).path());
     }
   }
 
@@ -60,7 +65,7 @@ public final class LogTruncation {
   static void deleteSnapshots(List<StoreLayout.ZxidFile> snapshots, long exceptZxid) {
     for (int i = snapshots.size() - 1; i >= 0; i--) {
       if (snapshots.get(i).zxid() != exceptZxid) {
-        Directories.delete(snapshots.get(i).path());
+        delete(snapshots.get(i).path());
       }
     }
   }
@@ -72,10 +77,15 @@ public final class LogTruncation {
         entry = reader.next();
       }
       long keepBytes = entry == null ? reader.endOfEntries() : entry.position();
-      try (AppendFile log = AppendFile.open(file.path(), keepBytes)) {
-        log.truncate(keepBytes);
-        log.force(true);
+      try (AppendFile kept = AppendFile.open(file.path(), keepBytes)) {
+        kept.truncate(keepBytes);
+        kept.force(true);
       }
     }
+  }
+
+  private static void delete(Path file) {
+    Directories.delete(file);
+    log.info("Deleted a file that the leader's history replaces file={}", file);
   }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,7 @@ public final class LoggedHistory {
   private final StoreLayout layout;
   private final int maxLengthBytes;
   private final double sizeFactor;
+  private final LongSupplier lostThroughZxid;
 
   /** Something is missing before this transaction. */
   private long brokenBefore;
@@ -28,8 +30,11 @@ public final class LoggedHistory {
    * @param sizeFactor how large the logs may be, in parts of the newest snapshot, beyond which a
    *     learner rather gets the whole state; 0 for no limit, less for never ({@code
    *     zookeeper.snapshotSizeFactor})
+   * @param lostThroughZxid the last zxid of a log that was deleted under the running server
    */
-  LoggedHistory(StoreLayout layout, int maxLengthBytes, double sizeFactor) {
+  LoggedHistory(
+      StoreLayout layout, int maxLengthBytes, double sizeFactor, LongSupplier lostThroughZxid) {
+    this.lostThroughZxid = lostThroughZxid;
     this.layout = layout;
     this.maxLengthBytes = maxLengthBytes;
     this.sizeFactor = sizeFactor;
@@ -41,7 +46,7 @@ public final class LoggedHistory {
    * before and after.
    */
   public boolean reaches(long zxid) {
-    if (sizeFactor < 0 || zxid < brokenBefore) {
+    if (sizeFactor < 0 || zxid < brokenBefore || zxid < lostThroughZxid.getAsLong()) {
       return false;
     }
     try {

@@ -20,6 +20,7 @@ public final class MemberStore {
   private final Consumer<SnapshotImage> snapshots;
   private final EpochFiles epochs;
   private final double logSizeFactor;
+  private final RecoveryFiles recoveryFiles;
 
   /**
    * @param logSizeFactor how much of the log is read for a learner, in parts of a snapshot
@@ -30,13 +31,15 @@ public final class MemberStore {
       StoreSettings settings,
       LongSupplier nanoTime,
       double logSizeFactor,
-      Consumer<SnapshotImage> snapshots) {
+      Consumer<SnapshotImage> snapshots,
+      RecoveryFiles recoveryFiles) {
+    this.recoveryFiles = recoveryFiles;
     this.layout = layout;
     this.settings = settings;
     this.nanoTime = nanoTime;
     this.logSizeFactor = logSizeFactor;
     this.snapshots = snapshots;
-    this.epochs = new EpochFiles(layout.snapshotDirectory());
+    this.epochs = new EpochFiles(layout.snapshotDirectory(), layout::recreateIfDeleted);
   }
 
   /** The epochs of this server. */
@@ -46,11 +49,13 @@ public final class MemberStore {
 
   /** What learners can be told from the log while it is written. */
   public LoggedHistory loggedHistory() {
-    return new LoggedHistory(layout, settings.maxLengthBytes(), logSizeFactor);
+    return new LoggedHistory(
+        layout, settings.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
   }
 
   /** The last transaction of the oldest snapshot: before that there is no way back. */
   public long oldestZxid() {
+    layout.recreateIfDeleted();
     List<StoreLayout.ZxidFile> all = layout.snapshots();
     return all.isEmpty() ? 0 : all.get(0).zxid();
   }
@@ -64,6 +69,7 @@ public final class MemberStore {
   public void truncate(long zxid, ZnodeTree empty) {
     LogTruncation.truncate(layout, zxid, settings.maxLengthBytes());
     new Recovery(layout, settings, nanoTime).recover(new TreeLoading(empty));
+    recoveryFiles.rescan(layout, empty.lastZxid());
     boolean epochBegins = zxid == Zxid.first(Zxid.epoch(zxid));
     if (empty.lastZxid() != zxid && !epochBegins) {
       throw StorageException.refused(
@@ -84,10 +90,12 @@ public final class MemberStore {
    * comes; then the rest goes, for it leads elsewhere.
    */
   public void install(SnapshotImage image) {
+    layout.recreateIfDeleted();
     LogTruncation.cutLogs(layout, image.zxid(), settings.maxLengthBytes());
     List<StoreLayout.ZxidFile> before = layout.snapshots();
     snapshots.accept(image);
     LogTruncation.deleteLogs(layout);
     LogTruncation.deleteSnapshots(before, image.zxid());
+    recoveryFiles.rescan(layout, image.zxid());
   }
 }

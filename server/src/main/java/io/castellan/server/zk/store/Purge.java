@@ -29,7 +29,12 @@ public final class Purge {
     List<StoreLayout.ZxidFile> obsolete = obsolete(layout, retainCount);
     for (StoreLayout.ZxidFile file : obsolete) {
       delete(file);
-      log.info("old file deleted file={}", file.path());
+      log.info(
+          StoreLayout.snapshotZxid(file.path()) >= 0
+              ? "Autopurge deleted a snapshot because newer complete ones are retained file={} autopurge.snapRetainCount={}"
+              : "Autopurge deleted a transaction log because it ends before the oldest retained snapshot file={} autopurge.snapRetainCount={}",
+          file.path(),
+          Math.max(retainCount, LEAST_KEPT));
     }
     return obsolete.size();
   }

@@ -2,7 +2,10 @@ package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.StorageException;
 import io.castellan.zk.protocol.jute.JuteException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -19,6 +22,8 @@ public final class Recovery {
 
   /** How many snapshots are tried, as in stock. */
   private static final int MOST_SNAPSHOTS_TRIED = 100;
+
+  private static final int MAX_INITIAL_SNAPSHOT_BYTES = 4096;
 
   private final StoreLayout layout;
   private final StoreSettings settings;
@@ -68,6 +73,7 @@ public final class Recovery {
     long snapshotZxid = snapshot == null ? 0 : snapshot.zxid();
     LogReplay replay = new LogReplay(sink, settings.maxLengthBytes(), snapshotZxid, nanoTime);
     replay.replay(logs);
+    warnIfBehindSnapshot(replay.lastZxid());
     long endNanos = nanoTime.getAsLong();
     log.info(
         "data recovered snapshot={} zxid=0x{} transactions={} ms={}",
@@ -81,6 +87,18 @@ public final class Recovery {
         replay.replayedCount(),
         TimeUnit.NANOSECONDS.toMillis(loadedNanos - startNanos),
         TimeUnit.NANOSECONDS.toMillis(endNanos - loadedNanos));
+  }
+
+  private void warnIfBehindSnapshot(long recoveredZxid) {
+    for (StoreLayout.ZxidFile skipped : layout.snapshots()) {
+      // A snapshot at the start of an epoch is named after a zxid that no transaction has.
+      if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
+        log.error(
+            "The logs end before a corrupt snapshot, so its last transactions are missing. A member of an ensemble gets them from the leader; on a standalone server restore the file from a backup file={} recoveredZxid=0x{}",
+            skipped.path(),
+            Long.toHexString(recoveredZxid));
+      }
+    }
   }
 
   private StoreLayout.@Nullable ZxidFile loadSnapshot(TreeSink sink) {
@@ -98,11 +116,53 @@ public final class Recovery {
             e.getMessage());
       }
     }
+    if (tried > 0
+        && tried == snapshots.size()
+        && isBlankInitialSnapshot(snapshots.get(0))
+        && logsReach(snapshots.get(tried - 1).zxid())) {
+      log.warn(
+          "The initial snapshot is empty or zeroed; rebuilding the tree from the transaction log file={}",
+          snapshots.get(0).path());
+      sink.beginLoad(0);
+      sink.endLoad();
+      return snapshots.get(0);
+    }
     if (tried > 0) {
       throw StorageException.refused(
           layout.snapshotDirectory(), "none of " + tried + " snapshots is whole");
     }
     return null;
+  }
+
+  /**
+   * The snapshot before the first transaction holds the empty tree, so nothing is lost with it. A
+   * large or partly readable file of that name may be a restored backup, and does not count.
+   */
+  private static boolean isBlankInitialSnapshot(StoreLayout.ZxidFile snapshot) {
+    try {
+      if (snapshot.zxid() != 0 || Files.size(snapshot.path()) > MAX_INITIAL_SNAPSHOT_BYTES) {
+        return false;
+      }
+      byte[] bytes = Files.readAllBytes(snapshot.path());
+      return Arrays.equals(bytes, new byte[bytes.length]);
+    } catch (IOException e) {
+      throw StorageException.failed("read", snapshot.path(), e);
+    }
+  }
+
+  /** Whether the logs go at least as far as a snapshot that is not readable. */
+  private boolean logsReach(long zxid) {
+    long lastZxid = 0;
+    List<StoreLayout.ZxidFile> logs = layout.logs();
+    for (int i = logs.size() - 1; i >= 0 && lastZxid <= 0; i--) {
+      try (LogFileReader reader =
+          new LogFileReader(logs.get(i), settings.maxLengthBytes(), i == logs.size() - 1)) {
+        for (LogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
+          lastZxid = entry.zxid();
+        }
+      }
+    }
+    return lastZxid >= zxid;
   }
 
   /**

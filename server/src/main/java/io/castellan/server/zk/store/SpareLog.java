@@ -2,11 +2,14 @@ package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.AppendFile;
 import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,11 +65,19 @@ final class SpareLog {
     return zeroedBytes;
   }
 
-  /** Gives the file, which is there, its name as a log. On the txnlog lane. */
-  AppendFile take(Path name) {
+  /** Gives the file its name as a log; returns null if it was deleted. On the txnlog lane. */
+  @Nullable AppendFile take(Path name) {
     zeroedBytes = 0;
     wanted = false;
-    return AppendFile.take(path, name);
+    try {
+      return AppendFile.take(path, name);
+    } catch (StorageException e) {
+      if (Files.notExists(path) && Files.notExists(name)) {
+        log.warn("The preallocated log file was deleted; it held no data file={}", path);
+        return null;
+      }
+      throw e;
+    }
   }
 
   private void make(long bytes) {

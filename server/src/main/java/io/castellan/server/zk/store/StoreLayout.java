@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where the files of a server lie: {@code version-2} below the data directory holds snapshots and
@@ -18,6 +20,7 @@ import java.util.List;
  * @param logDirectory with {@code version-2} at its end
  */
 public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
+  private static final Logger log = LoggerFactory.getLogger(StoreLayout.class);
   private static final String VERSION_DIRECTORY = "version-2";
   private static final String LOG_PREFIX = "log.";
   private static final String SNAPSHOT_PREFIX = "snapshot.";
@@ -88,6 +91,18 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     return directory.resolve(VERSION_DIRECTORY);
   }
 
+  /** Creates the directories again if they were deleted under the running server. */
+  void recreateIfDeleted() {
+    for (Path directory : List.of(snapshotDirectory, logDirectory)) {
+      if (Files.notExists(directory)) {
+        log.warn(
+            "A ZooKeeper data directory was deleted; creating it again. In an ensemble, check that myid still exists dir={}",
+            directory);
+        Directories.create(directory);
+      }
+    }
+  }
+
   /** Returns the logs, oldest first. */
   public List<ZxidFile> logs() {
     return list(logDirectory, LOG_PREFIX);
@@ -126,6 +141,7 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
       for (Path file : files) {
         if (!file.endsWith(SpareLog.NAME)) {
           Directories.delete(file);
+          log.info("Deleted a snapshot that was not finished before the last stop file={}", file);
         }
       }
     } catch (IOException e) {

@@ -47,6 +47,8 @@ public final class TxnLog implements TxnLogWriter {
   private final LogMetrics metrics;
   private final ByteBuf gathered = Unpooled.directBuffer(GATHER_BYTES);
   private final JuteWriter writer = new JuteWriter(gathered);
+  private final RecoveryFiles recoveryFiles = new RecoveryFiles();
+  private long lastZxid;
   private @Nullable SpareLog spare;
   private @Nullable AppendFile file;
   private @Nullable StorageException failure;
@@ -70,6 +72,11 @@ public final class TxnLog implements TxnLogWriter {
     this.settings = settings;
     this.nanoTime = nanoTime;
     this.metrics = metrics;
+  }
+
+  /** The files that a restart needs; this log keeps its part of them current. */
+  RecoveryFiles recoveryFiles() {
+    return recoveryFiles;
   }
 
   /**
@@ -129,6 +136,7 @@ public final class TxnLog implements TxnLogWriter {
       throw fail(e);
     }
     file = null;
+    recoveryFiles.onLogClosed(current.path(), lastZxid);
     wantNext(current.position());
   }
 
@@ -150,6 +158,7 @@ public final class TxnLog implements TxnLogWriter {
   /** Encodes the transaction where it will be written from. */
   private int doAppend(LoggedTxn txn) {
     AppendFile current = file == null ? create(txn.zxid()) : file;
+    lastZxid = txn.zxid();
     int start = gathered.writerIndex();
     gathered.writeLong(0);
     int mark = writer.beginLength();
@@ -185,12 +194,17 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   private AppendFile create(long zxid) {
+    layout.recreateIfDeleted();
+    Path path = layout.log(zxid);
     SpareLog made = spare;
     zeroedUntil = made == null ? 0 : made.zeroedBytes();
-    Path path = layout.log(zxid);
-    AppendFile created =
-        made == null || zeroedUntil == 0 ? AppendFile.create(path) : made.take(path);
+    AppendFile created = made == null || zeroedUntil == 0 ? null : made.take(path);
+    if (created == null) {
+      zeroedUntil = 0;
+      created = AppendFile.create(path);
+    }
     file = created;
+    recoveryFiles.onLogOpened(path);
     fileSize = Math.max(LogFormat.HEADER_BYTES, zeroedUntil);
     batchPage = 0;
     gathered.writeInt(LogFormat.MAGIC).writeInt(LogFormat.VERSION).writeLong(0);

@@ -9,6 +9,7 @@ import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,8 +80,29 @@ class EpochFilesTest {
 
   @Test
   void refusesWhatIsNoNumber() throws IOException {
-    write("currentEpoch", "");
-    assertTrue(refusal().contains("currentEpoch: epoch: \"\" (expected: a number)"), refusal());
+    write("currentEpoch", "seven");
+    assertTrue(
+        refusal().contains("currentEpoch: epoch: \"seven\" (expected: a number)"), refusal());
+  }
+
+  @Test
+  void rebuildsEmptyAndZeroedFiles() throws IOException {
+    for (String damage : List.of("", "\0")) {
+      write("currentEpoch", damage);
+      write("acceptedEpoch", "9");
+      assertEquals(new EpochFiles.Epochs(9, 7), recover(ZXID_OF_7));
+      assertEquals("7", Files.readString(directory.resolve("currentEpoch")));
+
+      write("currentEpoch", "8");
+      write("acceptedEpoch", damage);
+      write("acceptedEpoch.tmp", damage);
+      assertEquals(new EpochFiles.Epochs(8, 8), recover(ZXID_OF_7));
+      assertEquals("8", Files.readString(directory.resolve("acceptedEpoch")));
+
+      write("acceptedEpoch", damage);
+      write("acceptedEpoch.tmp", "10");
+      assertEquals(new EpochFiles.Epochs(10, 8), recover(ZXID_OF_7));
+    }
   }
 
   private EpochFiles.Epochs recover(long lastZxid) {

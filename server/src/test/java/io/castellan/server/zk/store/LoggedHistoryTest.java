@@ -32,7 +32,7 @@ class LoggedHistoryTest {
   }
 
   private LoggedHistory history(double sizeFactor) {
-    return new LoggedHistory(layout, LogFiles.MAX, sizeFactor);
+    return new LoggedHistory(layout, LogFiles.MAX, sizeFactor, () -> 0);
   }
 
   /** Entries behind the first page of a force bear a mark, which is none of the learner's. */

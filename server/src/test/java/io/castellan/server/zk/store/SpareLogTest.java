@@ -63,6 +63,18 @@ class SpareLogTest {
   }
 
   @Test
+  void aDeletedSpareFileCostsNothing() throws IOException {
+    try (TxnLog log = log()) {
+      log.append(LogFiles.create(1));
+      log.roll();
+      maker.remove().run();
+      Files.delete(spare);
+      log.append(LogFiles.create(2));
+    }
+    assertRecovers(2);
+  }
+
+  @Test
   void nothingWaitsForIt() {
     try (TxnLog log = log()) {
       for (int zxid = 1; zxid <= 3; zxid++) {
