@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import java.util.ArrayDeque;
@@ -41,10 +42,14 @@ public final class RequestGate extends ChannelDuplexHandler {
   /** A flush of this size may still be in the socket's buffer when the connection closes. */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
+  /** Unlike epoll, the JDK's selector only sees a FIN by reading all input before it. */
+  private static final int NIO_READ_AHEAD_BYTES = 64 * 1024;
+
   private static final long LINGER_MS = 2_000;
 
   private final Channel channel;
   private final Framing framing;
+  private final int readAheadBytes;
   private final BufferBudget.Account account;
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
   private LongSupplier queuedResponseBytes = () -> 0;
@@ -55,6 +60,7 @@ public final class RequestGate extends ChannelDuplexHandler {
 
   private int turnChunks;
   private long turnStartNanos;
+  private boolean dispatching;
   private boolean turnOver;
   private boolean turnScheduled;
 
@@ -72,6 +78,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   RequestGate(Channel channel, Framing framing, BufferBudget budget) {
     this.channel = channel;
     this.framing = framing;
+    this.readAheadBytes = channel instanceof NioSocketChannel ? NIO_READ_AHEAD_BYTES : 0;
     this.account = budget.open(channel, this::backlogBytes);
   }
 
@@ -186,9 +193,9 @@ public final class RequestGate extends ChannelDuplexHandler {
       if (closing) {
         releaseHeld();
       }
-      proceed();
       account.update();
     }
+    proceed();
   }
 
   /** Returns whether all of the input was passed on; if not, the caller still owns it. */
@@ -201,7 +208,9 @@ public final class RequestGate extends ChannelDuplexHandler {
       if (timed && turnStartNanos == 0) {
         turnStartNanos = ctx.executor().ticker().nanoTime();
       }
+      dispatching = true;
       ctx.fireChannelRead(last ? input : input.readRetainedSlice(bytes));
+      dispatching = false;
       turnOver =
           ++turnChunks >= MAX_TURN_CHUNKS
               || (timed && ctx.executor().ticker().nanoTime() - turnStartNanos >= MAX_TURN_NANOS);
@@ -222,7 +231,11 @@ public final class RequestGate extends ChannelDuplexHandler {
 
   /** Reads from the socket, or schedules a turn, or neither, as the state requires. */
   private void proceed() {
-    boolean read = lingering || (!paused && !closing && held.isEmpty());
+    if (dispatching) {
+      return; // the local transport would deliver more input at once, ahead of what is left
+    }
+    boolean wantsInput = (!paused && held.isEmpty()) || heldBytes < readAheadBytes;
+    boolean read = lingering || (wantsInput && !closing);
     if (channel.config().isAutoRead() != read) {
       channel.config().setAutoRead(read);
     }

@@ -8,7 +8,6 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
@@ -51,7 +50,7 @@ public record Transport(
    */
   public static Transport open(String threadName, int threads) {
     boolean epoll = !"nio".equals(System.getProperty("castellan.transport")) && Epoll.isAvailable();
-    IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    IoHandlerFactory io = epoll ? HalfCloseEpollHandler.newFactory() : NioIoHandler.newFactory();
     EventLoopGroup loops = new Loops(threads, new DefaultThreadFactory(threadName), io);
     return epoll
         ? new Transport(
