@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.AppenderBase;
 import com.sun.management.ThreadMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -11,22 +14,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Runs a target with logging off, bounds its allocation, and empties its scratch directory. */
+/**
+ * Runs a target with the checks that all targets share: allocation is bounded, and no bug is hidden
+ * by a catch-all that only logs it. Log output is suppressed meanwhile.
+ */
 final class FuzzRun implements AutoCloseable {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   private final FuzzTarget target;
   private final Path directory;
-  private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-  private final Level previousLevel = rootLogger.getLevel();
+  private final Logger logger = (Logger) LoggerFactory.getLogger("io.castellan");
+  private final @Nullable Level previousLevel = logger.getLevel();
+  private final Thread thread = Thread.currentThread();
+  private final BugDetector errors = new BugDetector();
+  private @Nullable RuntimeException loggedBug;
   private long allocatedBytes;
 
   FuzzRun(FuzzTarget target, Path directory) {
     this.target = target;
     this.directory = directory;
-    rootLogger.setLevel(Level.OFF);
+    errors.start();
+    logger.addAppender(errors);
+    logger.setAdditive(false);
+    logger.setLevel(Level.ERROR);
   }
 
   List<byte[]> seeds() throws Exception {
@@ -37,6 +50,9 @@ final class FuzzRun implements AutoCloseable {
 
   boolean accepts(byte[] input) throws Exception {
     boolean accepted = measure(input);
+    if (loggedBug != null) {
+      throw loggedBug;
+    }
     long limit = target.allocationLimitBytes(input.length);
     if (allocatedBytes > limit) {
       // Class loading allocates too, but only the first time.
@@ -49,6 +65,7 @@ final class FuzzRun implements AutoCloseable {
   }
 
   private boolean measure(byte[] input) throws Exception {
+    loggedBug = null;
     long before = THREADS.getCurrentThreadAllocatedBytes();
     try {
       return target.fuzz(input.clone(), directory);
@@ -71,6 +88,20 @@ final class FuzzRun implements AutoCloseable {
 
   @Override
   public void close() {
-    rootLogger.setLevel(previousLevel);
+    logger.setLevel(previousLevel);
+    logger.setAdditive(true);
+    logger.detachAppender(errors);
+  }
+
+  private final class BugDetector extends AppenderBase<ILoggingEvent> {
+    @Override
+    protected void append(ILoggingEvent event) {
+      if (thread.equals(Thread.currentThread())
+          && event.getThrowableProxy() instanceof ThrowableProxy proxy
+          && proxy.getThrowable() instanceof RuntimeException bug
+          && proxy.getClassName().startsWith("java.")) {
+        loggedBug = bug;
+      }
+    }
   }
 }

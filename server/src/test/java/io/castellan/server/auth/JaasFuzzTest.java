@@ -1,0 +1,100 @@
+package io.castellan.server.auth;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.config.TextFile;
+import io.castellan.server.fuzz.FuzzTarget;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
+import java.security.URIParameter;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.auth.login.Configuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * JAAS files and {@code sasl.jaas.config} values; each input is tried as both. The only permitted
+ * failure is an {@link IllegalArgumentException}. A file that the JDK can read must give the same
+ * modules, options and passwords as there.
+ */
+class JaasFuzzTest implements FuzzTarget {
+  private static final String MODULE =
+      "a.LoginModule required user_a=\"p\\\"#\\tä\" keyTab=\"${file.separator}k\" debug=true;";
+  private static final String FILE =
+      "// comment\nServer {\n  " + MODULE + "\n  /* comment */ b.Module optional;\n};\n";
+
+  @Override
+  public List<byte[]> seeds(Path directory) {
+    return List.of(
+        MODULE.getBytes(UTF_8),
+        ("'" + MODULE + "'").getBytes(UTF_8),
+        FILE.getBytes(UTF_8),
+        (FILE + "Client { c.Module sufficient password='secret'; };").getBytes(UTF_8),
+        FILE.getBytes(UTF_16),
+        ("# 注释\n" + FILE.replace('=', '＝')).getBytes(Charset.forName("GBK")),
+        ("\ufeff" + FILE.replace(' ', '\u00a0')).getBytes(UTF_8));
+  }
+
+  @Override
+  public int mutations() {
+    return 1500;
+  }
+
+  @Override
+  public boolean fuzz(byte[] input, Path directory) throws IOException {
+    boolean isValue = parseValue(new String(input, ISO_8859_1));
+    Map<String, List<AppConfigurationEntry>> sections;
+    try {
+      sections = JaasText.ofFile(TextFile.of(input)).sections();
+    } catch (IllegalArgumentException rejected) {
+      sections = null;
+    }
+    Path file = Files.write(directory.resolve("jaas.conf"), input);
+    AppConfigurationEntry[] expected = readWithJdk(file);
+    // Text that is not UTF-8 is meant to be read differently.
+    if (expected != null && new String(input, UTF_8).indexOf('\ufffd') < 0) {
+      JaasSection section = JaasSection.read(file.toString(), "Server");
+      assertEquals(
+          describe(expected),
+          section == null
+              ? null
+              : describe(section.configuration().getAppConfigurationEntry("Server")));
+    }
+    return isValue || sections != null;
+  }
+
+  private static boolean parseValue(String value) {
+    try {
+      JaasText.ofSection(value).modules();
+      return true;
+    } catch (IllegalArgumentException rejected) {
+      return false;
+    }
+  }
+
+  private static AppConfigurationEntry @Nullable [] readWithJdk(Path file) {
+    try {
+      return Configuration.getInstance("JavaLoginConfig", new URIParameter(file.toUri()))
+          .getAppConfigurationEntry("Server");
+    } catch (NoSuchAlgorithmException | RuntimeException rejected) {
+      return null;
+    }
+  }
+
+  private static String describe(AppConfigurationEntry[] modules) {
+    StringBuilder text = new StringBuilder();
+    for (AppConfigurationEntry module : modules) {
+      text.append(module.getLoginModuleName()).append(' ').append(module.getControlFlag());
+      text.append(new TreeMap<>(module.getOptions())).append('\n');
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,185 @@
+package io.castellan.server.kafka.log;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.fuzz.FuzzTarget;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+
+/**
+ * Opens and reads a partition's log in which one file is arbitrary: a segment, an index, a producer
+ * snapshot, a checkpoint or a metadata file. The only permitted failure is a {@link
+ * StorageException}, and a damaged side file never costs a record.
+ *
+ * <p>Input: a byte that selects how the broker stopped, a byte that selects the file, and its
+ * content.
+ */
+class LogRecoveryFuzzTest implements FuzzTarget {
+  private static final String OFFSETS = "recovery-point-offset-checkpoint";
+  private static final LogConfig CONFIG = TestLog.config("index.interval.bytes", "1");
+  private static final List<LogRecovery.Checkpoints> STOPS =
+      List.of(
+          new LogRecovery.Checkpoints(true, false, 11, 0, 11, -1),
+          new LogRecovery.Checkpoints(false, false, 6, 0, 6, -1),
+          new LogRecovery.Checkpoints(false, true, 0, 1, 3, -1),
+          LogRecovery.Checkpoints.NONE);
+
+  private record SavedFile(String name, byte[] content) {}
+
+  private final List<SavedFile> files = new ArrayList<>();
+  private long logEndOffset;
+
+  @Override
+  public List<byte[]> seeds(Path directory) throws IOException {
+    try (TestLog test = TestLog.create(directory, "index.interval.bytes", "1")) {
+      appendWorkload(test, 0);
+      test.log.roll(TestLog.NOW);
+      appendWorkload(test, 1);
+      test.log.mark(0);
+      test.append(TestLog.produced(9, 0, 0, true, "open transaction"), 2);
+      logEndOffset = test.log.logEndOffset();
+      byte[] mark = Files.readAllBytes(test.directory.resolve(RecoveryMark.FILE));
+      test.log.close();
+      Files.write(test.directory.resolve(RecoveryMark.FILE), mark);
+      PartitionMetadata.write(test.directory, new Uuid(1, 2));
+      new OffsetCheckpoint(test.directory.resolve(OFFSETS)).write(Map.of(TestLog.PARTITION, 6L));
+      Files.writeString(
+          test.directory.resolve(MetaProperties.FILE), "version=0\nbroker.id=1\ncluster.id=abc\n");
+      for (String name : test.files()) {
+        files.add(new SavedFile(name, Files.readAllBytes(test.directory.resolve(name))));
+      }
+    }
+    List<byte[]> seeds = new ArrayList<>();
+    for (int stop = 0; stop < 2; stop++) {
+      for (int file = 0; file < files.size(); file++) {
+        byte[] content = files.get(file).content();
+        seeds.add(
+            ByteBuffer.allocate(2 + content.length)
+                .put((byte) stop)
+                .put((byte) file)
+                .put(content)
+                .array());
+      }
+    }
+    return seeds;
+  }
+
+  private static void appendWorkload(TestLog test, int epoch) {
+    test.append(TestLog.batch(Compression.GZIP, TestLog.NOW - 9 + epoch, "a", "b"), epoch);
+    test.append(TestLog.produced(epoch, 0, 0, true, "aborted"), epoch);
+    ByteBuf marker = Unpooled.buffer();
+    new RecordBatchBuilder(marker)
+        .producer(epoch, (short) 0, -1, true)
+        .marker(TestLog.NOW, new ControlRecord(ControlRecord.Type.ABORT, 0))
+        .finish();
+    assertTrue(test.log.append(marker, epoch, TestLog.NOW, AppendOrigin.COORDINATOR).isAppended());
+    test.append(TestLog.batch(TestLog.NOW + 1 + epoch, "c"), epoch);
+  }
+
+  @Override
+  public int mutations() {
+    return 150;
+  }
+
+  @Override
+  public boolean fuzz(byte[] input, Path directory) throws IOException {
+    if (input.length < 2) {
+      return false;
+    }
+    LogRecovery.Checkpoints stop = STOPS.get(Byte.toUnsignedInt(input[0]) % STOPS.size());
+    String damaged = files.get(Byte.toUnsignedInt(input[1]) % files.size()).name();
+    byte[] content = repairChecksums(damaged, Arrays.copyOfRange(input, 2, input.length));
+    for (SavedFile file : files) {
+      Files.write(
+          directory.resolve(file.name()), file.name().equals(damaged) ? content : file.content());
+    }
+    try {
+      switch (damaged) {
+        case OFFSETS -> new OffsetCheckpoint(directory.resolve(OFFSETS)).read();
+        case MetaProperties.FILE -> MetaProperties.read(directory);
+        case PartitionMetadata.FILE -> PartitionMetadata.read(directory);
+        default -> openAndRead(directory, stop, !damaged.endsWith(".log"));
+      }
+      return true;
+    } catch (StorageException rejected) {
+      return false;
+    } finally {
+      for (SavedFile file : files) {
+        if (file.name().endsWith(".log") && !damaged.endsWith(".log")) {
+          assertArrayEquals(file.content(), Files.readAllBytes(directory.resolve(file.name())));
+        }
+      }
+    }
+  }
+
+  private static byte[] repairChecksums(String name, byte[] content) {
+    if (name.endsWith(".log")) {
+      Checksums.repair(Unpooled.wrappedBuffer(content), false);
+    }
+    int at = name.endsWith(".snapshot") ? 2 : name.equals(RecoveryMark.FILE) ? 0 : content.length;
+    if (at + Integer.BYTES <= content.length) {
+      CRC32C crc = new CRC32C();
+      crc.update(content, at + Integer.BYTES, content.length - at - Integer.BYTES);
+      ByteBuffer.wrap(content).putInt(at, (int) crc.getValue());
+    }
+    return content;
+  }
+
+  private void openAndRead(Path directory, LogRecovery.Checkpoints stop, boolean segmentsIntact) {
+    PartitionLog log =
+        new PartitionLog(
+            LogRecovery.open(
+                TestLog.PARTITION,
+                directory,
+                CONFIG,
+                stop,
+                LogRecovery.Progress.SILENT,
+                TestLog.NOW),
+            CONFIG,
+            new DeletionQueue(),
+            () -> {});
+    try {
+      if (segmentsIntact) {
+        assertEquals(logEndOffset, log.logEndOffset());
+      }
+      log.updateHighWatermark(log.logEndOffset());
+      LogView view = log.view();
+      for (long offset = view.logStartOffset(); offset < logEndOffset; offset++) {
+        LogSlice slice = view.read(offset, 100, Isolation.LOG_END, true).slice();
+        if (segmentsIntact) {
+          assertTrue(slice != null && firstOffset(slice) <= offset, "fetch skips offset " + offset);
+        }
+        if (slice != null) {
+          view.abortedTxns(offset, slice);
+          slice.release();
+        }
+        view.endOffsetForEpoch(view.leaderEpochOf(offset));
+      }
+      view.offsetForTimestamp(TestLog.NOW);
+      view.offsetOfMaxTimestamp();
+      log.activeProducers();
+    } finally {
+      log.abandon();
+    }
+  }
+
+  private static long firstOffset(LogSlice slice) {
+    return ByteBuffer.wrap(TestLog.bytes(slice.retainedPart(0, Long.BYTES))).getLong();
+  }
+}
