@@ -9,6 +9,39 @@ say() { printf 'castellan: %s\n' "$*" >&2; }
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
+# decodes_utf8 [LOCALE]: whether that locale, or the current one, is installed and reads UTF-8.
+decodes_utf8() {
+  local letter=$'\303\251'
+  [ $# -eq 0 ] || local LC_ALL=$1
+  [ ${#letter} -eq 1 ]
+}
+
+# In the C locale, which also replaces one that is not installed, the JVM cannot name a file that has non-ASCII characters.
+use_utf8_locale() {
+  local name
+  case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in
+    C | POSIX) ;;
+    *[Uu][Tt][Ff]*8*) ! decodes_utf8 || return 0 ;;
+    *) return 0 ;;
+  esac
+  # Such a JVM resolves relative paths in a twin of the working directory with ? in its name. Data that is there stays in use.
+  name=${PWD//[^[:print:]]/?}
+  if [ "$name" != "$PWD" ] && [ -d "$name" ]; then
+    say "relative paths stay in $name, which a start in the C locale created; move its data to $PWD"
+    return 0
+  fi
+  for name in C.UTF-8 en_US.UTF-8; do
+    if decodes_utf8 "$name" 2>/dev/null; then
+      export LC_ALL=$name
+      return 0
+    fi
+  done
+  if [[ $OSTYPE != darwin* && $CASTELLAN_HOME$JAVA == *[^[:print:]]* ]]; then
+    say "$CASTELLAN_HOME or $JAVA has non-ASCII characters, which need a UTF-8 locale: install one and set LC_ALL, or use an ASCII path"
+    exit 1
+  fi
+}
+
 # Sets JAVA, java_major, java_update and java_id (which names the class archive: an archive fits one build of Java only).
 find_java() {
   if [ -n "${JAVA_HOME:-}" ]; then
@@ -20,6 +53,8 @@ find_java() {
     say "no Java found (expected: JDK 17 or later, by JAVA_HOME or on the PATH)"
     exit 1
   fi
+  case $JAVA in /*) ;; *) JAVA=$PWD/$JAVA ;; esac
+  use_utf8_locale
   local real line version="" runtime=""
   real=$(readlink -f "$JAVA" 2>/dev/null || echo "$JAVA")
   if [ -r "${real%/bin/java}/release" ]; then
@@ -179,20 +214,32 @@ build_if_due() { # asks once more, now that nobody else builds
 # without it (it could not be made, or the JVM refuses it) everything works, and starts slower.
 make_archive() {
   local work
-  [ ! -e "$castellan_archive" ] && [ ! -e "$castellan_archive.failed" ] || return 0
+  archive_is_due || return 0
   say "preparing a faster start with Java $java_id, once"
-  work=$(mktemp -d "${TMPDIR:-/tmp}/castellan-archive.XXXXXX") || return 0
-  "$JAVA" $(server_flags) -XX:ArchiveClassesAtExit="$castellan_archive.$$" -cp "$castellan_jar" \
-    io.castellan.server.main.ClassArchive "$work" >"$castellan_archive.log" 2>&1 </dev/null
+  work=$(mktemp -d "${TMPDIR:-/tmp}/castellan-archive.XXXXXX" 2>/dev/null || mktemp -d "$castellan_archive.XXXXXX") || return 0
+  (
+    cd "$work" &&
+      "$JAVA" $(server_flags) -XX:ArchiveClassesAtExit="$castellan_archive.$$" -cp "$castellan_jar" io.castellan.server.main.ClassArchive .
+  ) >"$castellan_archive.log" 2>&1 </dev/null
   if [ -s "$castellan_archive.$$" ]; then
-    mv "$castellan_archive.$$" "$castellan_archive"
+    mv -f "$castellan_archive.$$" "$castellan_archive"
+    printf '%s\n' "$castellan_jar" >"$castellan_archive.for"
+    touch -r "$castellan_jar" "$castellan_archive.for"
   else
     touch "$castellan_archive.failed"
   fi
   rm -rf "$work"
 }
 
-# Sets castellan_jar, castellan_archive and castellan_version. Builds only where there is no build: a server that comes back at
+# The JVM silently rejects an archive once the jars have another path or modification time. The .for file records both.
+archive_is_due() {
+  local stamp=$castellan_archive.for jar=""
+  [ ! -e "$castellan_archive.failed" ] || return 1
+  [ -e "$castellan_archive" ] && [ -r "$stamp" ] && IFS= read -r jar <"$stamp" || return 0
+  [ "$jar" != "$castellan_jar" ] || [ "$stamp" -nt "$castellan_jar" ] || [ "$stamp" -ot "$castellan_jar" ]
+}
+
+# Sets castellan_jar, castellan_archive, castellan_version and archive_flags. Builds only where there is no build: a server that comes back at
 # night must neither wait for Maven nor become another release, because somebody has fetched newer sources.
 ensure_built() {
   local name
@@ -205,28 +252,72 @@ ensure_built() {
   castellan_jar=$castellan_dist/$name/castellan-server.jar
   castellan_archive=$castellan_dist/$name/classes-$java_id.jsa
   read -r castellan_version <"$castellan_dist/$name/version"
-  if [ ! -e "$castellan_archive" ] && [ ! -e "$castellan_archive.failed" ] && [ -w "$castellan_dist/$name" ]; then
-    with_build_lock make_archive
+  find_rejected_flags "$castellan_dist/$name/rejected-flags-$java_id"
+  if archive_is_due; then
+    if [ -w "$castellan_dist/$name" ]; then
+      with_build_lock make_archive
+    elif [ -e "$castellan_archive" ]; then
+      say "starts are slower since this installation was moved; run bin/castellan version once as a user who may write to it"
+    fi
+  fi
+  archive_flags=()
+  if [ -f "$castellan_archive" ] && [[ $rejected_flags != *" -XX:SharedArchiveFile="* ]]; then
+    archive_flags=("-XX:SharedArchiveFile=$castellan_archive" $(optional -Xshare:auto))
   fi
 }
 
 # ---- The flags of the server -----------------------------------------------------------------------------------------
 
+newest_known_java=25
+rejected_flags=""
+
+# optional FLAG...: those of these flags that this Java accepts. The server runs without any of them.
+optional() {
+  local flag
+  for flag; do
+    [[ $rejected_flags == *" $flag "* ]] || printf '%s ' "$flag"
+  done
+}
+
+# plain_java ARGUMENT...: Java without the operator's options from the environment.
+plain_java() (
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  exec "$JAVA" "$@" </dev/null
+)
+
+# find_rejected_flags CACHE: sets rejected_flags. A Java newer than the known ones may have dropped any flag, so it is asked, once.
+# -XX:+IgnoreUnrecognizedVMOptions would hide the operator's own typing errors too.
+find_rejected_flags() {
+  local flag
+  [ "$java_major" -gt $newest_known_java ] || return 0
+  if [ -r "$1" ] && IFS= read -r rejected_flags <"$1"; then
+    return 0
+  fi
+  rejected_flags=""
+  plain_java -version >/dev/null 2>&1 || return 0
+  for flag in $(server_flags) -XX:+UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=none.jsa -Xshare:auto; do
+    [[ $flag == -D* ]] || plain_java "$flag" -version >/dev/null 2>&1 || rejected_flags+=" $flag "
+  done
+  { printf '%s\n' "$rejected_flags" >"$1"; } 2>/dev/null || true
+}
+
 # Small at rest: heaps grow from little, and malloc keeps two arenas (below).
 server_flags() {
-  printf '%s ' -Xss512k -XX:ReservedCodeCacheSize=64m -XX:+ExitOnOutOfMemoryError \
-    -Djava.awt.headless=true -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true \
+  optional -Xss512k -XX:ReservedCodeCacheSize=64m -XX:+ExitOnOutOfMemoryError
+  printf '%s ' -Djava.awt.headless=true -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true \
     -Dio.netty.leakDetection.level=disabled # follows one buffer in 128 to its end; the tests follow all of them
   printf '%s ' -Dio.netty.trackPinnedMemory=false # all threads would count each buffer in one place, and nobody reads it
-  printf '%s ' -XX:PerfDataSamplingInterval=1000 # what jstat reads; twenty wake-ups a second otherwise, with nothing to do
-  printf '%s ' -Xlog:disable # the JVM's own log, which would tell of an archive that does not fit
+  if [ "$java_major" -lt 25 ]; then # obsolete from 25 on
+    optional -XX:PerfDataSamplingInterval=1000 # what jstat reads; twenty wake-ups a second otherwise, with nothing to do
+  fi
+  optional -Xlog:disable # the JVM's own log, which would tell of an archive that does not fit
   printf '%s ' "-Dcastellan.version=$castellan_version" # for the log, for monitors, and for whoever looks at the process table
   # What the compilers have used goes back to the system, a tenth of a broker at rest; in those releases that know the option.
   if ((java_major >= 23 || (java_major == 21 && java_update >= 3) || (java_major == 17 && java_update >= 12))); then
-    printf '%s ' -XX:TrimNativeHeapInterval=5000
+    optional -XX:TrimNativeHeapInterval=5000
   fi
   if [ "$java_major" -ge 24 ]; then # Netty loads its native transport and reaches off-heap memory; newer JVMs warn of both
-    printf '%s ' --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+    optional --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   fi
 }
 
@@ -256,9 +347,9 @@ gc_flags() {
   if [ -z "$mib" ]; then
     return
   elif [ "$mib" -ge 2048 ]; then
-    printf '%s ' -XX:+UseG1GC
+    optional -XX:+UseG1GC
   else
-    printf '%s ' -XX:+UseSerialGC
+    optional -XX:+UseSerialGC
   fi
 }
 
@@ -266,11 +357,8 @@ gc_flags() {
 tool_flags() {
   server_flags
   gc_flags "-Xmx$1 $2"
-  printf '%s ' -XX:TieredStopAtLevel=1 "-Xmx$1" -Dcastellan.log.level=ERROR
-}
-
-archive_flag() {
-  [ ! -f "$castellan_archive" ] || printf '%s ' "-XX:SharedArchiveFile=$castellan_archive" -Xshare:auto
+  optional -XX:TieredStopAtLevel=1
+  printf '%s ' "-Xmx$1" -Dcastellan.log.level=ERROR
 }
 
 export MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-2}
@@ -367,20 +455,56 @@ need_zoo_cfg() {
   fi
 }
 
-# property FILE KEY: the last value of the key in a properties file.
+# property FILE KEY: the last value of the key, which may end in *, in a properties file. Fails if the server may read another
+# value, because the file is not plain ASCII "key=value" where the key occurs.
 property() {
-  local line value="" key
+  local LC_ALL=C line value="" key status=0
   [ -r "$1" ] || return 0
+  ! IFS= read -r -d '' line <"$1" || status=1 # a zero byte: UTF-16
   while IFS= read -r line || [ -n "$line" ]; do
+    line=${line%$'\r'}
     line=${line#"${line%%[![:space:]]*}"}
     key=${line%%[=:[:space:]]*}
-    if [ "$key" = "$2" ]; then
+    case $line in
+      *$'\r'*) status=1 ;;
+      [\#!]*) ;;
+      *\\) status=1 ;;
+      *$2*) [[ $key != export && $line != *[\#\"\'\\~\$%]* && $line != *[^[:print:][:blank:]]* ]] || status=1 ;;
+    esac
+    if [[ $key == $2 ]]; then
       value=${line#"$key"}
       value=${value#"${value%%[!=:[:space:]]*}"}
       value=${value%"${value##*[![:space:]]}"}
     fi
   done <"$1"
   printf '%s' "$value"
+  return $status
+}
+
+# server_setting FILE KEY: the value as the server's own code reads it. Fails, with the server's message, if that refuses the file.
+server_setting() (
+  find_java
+  ensure_built
+  plain_java $(tool_flags 64m "") ${archive_flags[@]+"${archive_flags[@]}"} -cp "$castellan_jar" \
+    io.castellan.server.main.ZooKeeperTools setting "$1" "$2"
+)
+
+# zoo_setting FILE KEY: the value that the server uses, from a zoo.cfg or its dynamic file. A plain file needs no JVM.
+zoo_setting() {
+  local value
+  if value=$(property "$1" "$2" 2>/dev/null); then
+    printf '%s' "$value"
+  else
+    server_setting "$1" "$2"
+  fi
+}
+
+# zoo_pid_file DATA_DIR: where the pid file is. Earlier scripts took dataDir as it is written, and their server may still run.
+zoo_pid_file() {
+  local file
+  file=$(property "$ZOOCFG" dataDir 2>/dev/null)/zookeeper_server.pid
+  [ "$file" != /zookeeper_server.pid ] && [ -f "$file" ] || file=$1/zookeeper_server.pid
+  printf '%s' "$file"
 }
 
 # run_zookeeper_tool TOOL ARGUMENT...: one of the tools for ZooKeeper's files, in the place of this shell.

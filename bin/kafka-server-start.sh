@@ -68,9 +68,13 @@ if [ -n "${JMX_PORT:-}" ]; then
   [ -n "${KAFKA_JMX_OPTS:-}" ] || options="$options -Dcom.sun.management.jmxremote -Dcom.sun.management.jmxremote.authenticate=false -Dcom.sun.management.jmxremote.ssl=false"
   options="$options -Dcom.sun.management.jmxremote.port=$JMX_PORT"
 fi
-gc_log=${gc_log:+-Xlog:gc*:file=$LOG_DIR/$name-gc.log:time,tags:filecount=10,filesize=100M}
-options="$options ${KAFKA_GC_LOG_OPTS:-$gc_log}"
-java_command=("$JAVA" $(server_flags) $(gc_flags "$options") $(archive_flag) ${log_options[@]+"${log_options[@]}"} $options)
+options="$options ${KAFKA_GC_LOG_OPTS:-}"
+java_command=("$JAVA" $(server_flags) $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${log_options[@]+"${log_options[@]}"} $options)
+if [ -n "$gc_log" ] && [ -z "${KAFKA_GC_LOG_OPTS:-}" ]; then
+  gc_log=$LOG_DIR/$name-gc.log
+  case $gc_log in *[:,=]*) gc_log=\"$gc_log\" ;; esac # these separate the parts of -Xlog
+  java_command+=("-Xlog:gc*:file=$gc_log:time,tags:filecount=10,filesize=100M")
+fi
 server=(-cp "$castellan_jar" "${main[@]}" "$properties" "${@:2}")
 
 if [ -z "$daemon" ]; then

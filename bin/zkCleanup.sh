@@ -19,8 +19,8 @@ case ${1:-} in
 esac
 find_zoo_cfg
 need_zoo_cfg
-data_dir=$(property "$ZOOCFG" dataDir)
-log_dir=$(property "$ZOOCFG" dataLogDir)
+data_dir=$(zoo_setting "$ZOOCFG" dataDir) || exit
+log_dir=$(zoo_setting "$ZOOCFG" dataLogDir) || exit
 if [ -z "$data_dir" ]; then
   echo "$ZOOCFG: dataDir: not set (expected: a directory)" >&2
   exit 2

@@ -39,11 +39,11 @@ done
 case $myid in *[!0-9]*) fail "myid: $myid (expected: a number)" ;; esac
 [ -e "$ZOOCFG" ] || fail "Unable to find config file at $ZOOCFG"
 need_zoo_cfg
-data_dir=$(property "$ZOOCFG" dataDir)
-log_dir=$(property "$ZOOCFG" dataLogDir)
+data_dir=$(zoo_setting "$ZOOCFG" dataDir) || exit
+log_dir=$(zoo_setting "$ZOOCFG" dataLogDir) || exit
 [ -n "$data_dir" ] || fail "Unable to determine dataDir from $ZOOCFG"
 
-pid=$(server_pid "${ZOOPIDFILE:-$data_dir/zookeeper_server.pid}")
+pid=$(server_pid "${ZOOPIDFILE:-$(zoo_pid_file "$data_dir")}")
 lock=$(stat -c %i "$data_dir/.castellan-lock" 2>/dev/null) # a server holds it, however it was started
 if [ -n "$pid" ] || { [ -n "$lock" ] && grep -qs ":$lock " /proc/locks; }; then
   fail "A server is running on $data_dir: stop it first"

@@ -35,21 +35,21 @@ case $verb in
   *) need_zoo_cfg ;;
 esac
 
-cfg() { property "$ZOOCFG" "$1"; }
+cfg() { zoo_setting "$ZOOCFG" "$1"; }
 
-if [ -z "${ZOOPIDFILE:-}" ]; then
-  data_dir=$(cfg dataDir)
-  ZOO_DATADIR=${data_dir:-${ZOO_DATADIR:-}}
-  ZOOPIDFILE=${ZOO_DATADIR:+$ZOO_DATADIR/zookeeper_server.pid}
-  case $verb in
-    start | stop | restart)
-      if [ -z "$ZOOPIDFILE" ]; then
+case $verb in
+  start | stop | restart | print-cmd)
+    if [ -z "${ZOOPIDFILE:-}" ]; then
+      data_dir=$(cfg dataDir) || exit
+      ZOO_DATADIR=${data_dir:-${ZOO_DATADIR:-}}
+      ZOOPIDFILE=${ZOO_DATADIR:+$(zoo_pid_file "$ZOO_DATADIR")}
+      if [ -z "$ZOOPIDFILE" ] && [ "$verb" != print-cmd ]; then
         echo "$ZOOCFG: dataDir: not set (expected: a directory)" >&2
         exit 2
       fi
-      ;;
-  esac
-fi
+    fi
+    ;;
+esac
 
 jmx_options=()
 announce() {
@@ -82,7 +82,7 @@ prepare() {
   local options="${ZK_SERVER_HEAP:+-Xmx${ZK_SERVER_HEAP}m} ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}"
   options="$(default_heap 1000m "$options")$options"
   [ -z "${ZOO_DATADIR_AUTOCREATE_DISABLE:-}" ] || options="-Dzookeeper.datadir.autocreate=false $options"
-  java_options=($(server_flags) $(gc_flags "$options") $(archive_flag) ${jmx_options[@]+"${jmx_options[@]}"} $options)
+  java_options=($(server_flags) $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${jmx_options[@]+"${jmx_options[@]}"} $options)
   server=(-cp "$castellan_jar" io.castellan.server.main.QuorumPeerMain org.apache.zookeeper.server.quorum.QuorumPeerMain "$ZOOCFG")
 }
 
@@ -155,16 +155,30 @@ ask() {
   exec 3>&-
 }
 
+# The [host:]port behind the semicolon of this server's line, in zoo.cfg or in its dynamic file; or nothing.
+client_in_server_line() {
+  local file myid line
+  file=$(cfg dynamicConfigFile) || return
+  line=$(zoo_setting "${file:-$ZOOCFG}" 'server.*') || return
+  [ -n "$line" ] || return 0
+  myid=$(cfg dataDir)/myid || return
+  if [ -r "$myid" ]; then # a standalone server with one line needs none
+    myid=$(tr '\0' '?' <"$myid")
+    [[ $myid =~ ^[1-9][0-9]*$ ]] || myid=$(server_setting "$ZOOCFG" myid) || return
+    line=$(zoo_setting "${file:-$ZOOCFG}" "server.$myid") || return
+  fi
+  case $line in *';'*) printf '%s' "${line#*;}" ;; esac
+}
+
 status() {
-  local address port mode dynamic myid secure=false
-  address=$(cfg clientPortAddress)
-  port=$(cfg clientPort)
-  if [ -z "$port" ]; then # perhaps behind the semicolon of a server line, in the file or in the dynamic one
-    dynamic=$(cfg dynamicConfigFile)
-    myid=$(cat "$(cfg dataDir)/myid" 2>/dev/null || true)
-    myid=${myid//[!0-9]/}
-    port=$(cat "$ZOOCFG" ${dynamic:+"$dynamic"} 2>/dev/null |
-      sed -n "s/^[[:space:]]*server\\.${myid:-[0-9]*}[[:space:]]*=.*;\\(.*:\\)\\{0,1\\}\\([0-9]*\\)[[:space:]]*\$/\\2/p" | head -n 1)
+  local address port mode client secure=false
+  address=$(cfg clientPortAddress) || exit
+  port=$(cfg clientPort) || exit
+  if [ -z "$address" ] || [ -z "$port" ]; then
+    client=$(client_in_server_line) || exit
+    client=${client//[[:space:]]/}
+    port=${port:-${client##*:}}
+    case $client in *:*) address=${address:-${client%:*}} ;; esac
   fi
   if [ -z "$port" ]; then
     address=$(cfg secureClientPortAddress)
@@ -177,7 +191,9 @@ status() {
       exit 1
       ;;
   esac
-  case $address in "" | 0.0.0.0 | ::) address=localhost ;; esac
+  address=${address#\[}
+  address=${address%\]}
+  case $address in "" | 0.0.0.0 | :: | 0:0:0:0:0:0:0:0) address=localhost ;; esac
   echo "Client port found: $port. Client address: $address. Client SSL: $secure."
   if $secure; then
     mode=$(run_zookeeper_tool word "$address" "$port" srvr | grep '^Mode: ')

@@ -26,10 +26,7 @@ final class MyId {
     }
     TextFile text = TextFile.read(file);
     List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
-    int first = 0;
-    while (first < values.size() && values.get(first).isEmpty()) {
-      first++;
-    }
+    int first = firstText(values);
     String value = first < values.size() ? values.get(first) : "";
     Long id = number(value);
     if (id == null || !ids.contains(id)) {
@@ -55,6 +52,25 @@ final class MyId {
       }
     }
     return id;
+  }
+
+  /**
+   * The id as it is written, unchecked; empty if there is none.
+   *
+   * @throws ConfigException if the file cannot be read
+   */
+  static String text(Path dataDir) {
+    TextFile text = TextFile.read(dataDir.resolve("myid"));
+    List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
+    return values.stream().skip(firstText(values)).findFirst().orElse("");
+  }
+
+  private static int firstText(List<String> values) {
+    int first = 0;
+    while (first < values.size() && values.get(first).isEmpty()) {
+      first++;
+    }
+    return first;
   }
 
   /** The line without its comment, blanks and quotes. */

@@ -3,6 +3,7 @@ package io.castellan.server.main;
 import io.castellan.server.zk.tool.CompareTool;
 import io.castellan.server.zk.tool.PurgeTool;
 import io.castellan.server.zk.tool.SecureWord;
+import io.castellan.server.zk.tool.SettingTool;
 import io.castellan.server.zk.tool.SnapshotTool;
 import io.castellan.server.zk.tool.SummaryTool;
 import io.castellan.server.zk.tool.TxnLogTool;
@@ -41,9 +42,12 @@ public final class ZooKeeperTools {
           case "compare" -> CompareTool.run(words, in, out, err);
           case "purge" -> PurgeTool.run(words, out, err);
           case "word" -> SecureWord.run(words, out, err);
+          case "setting" -> SettingTool.run(words, out, err);
           default -> {
             err.println(
-                "tool: " + tool + " (expected: txnlog, snapshot, summary, compare, purge or word)");
+                "tool: "
+                    + tool
+                    + " (expected: txnlog, snapshot, summary, compare, purge, word or setting)");
             yield EXIT_USAGE;
           }
         };

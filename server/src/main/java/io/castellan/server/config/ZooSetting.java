@@ -1,0 +1,37 @@
+package io.castellan.server.config;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/** Single values of a zoo.cfg or its dynamic file, as a server would use them. */
+public final class ZooSetting {
+  private ZooSetting() {}
+
+  /**
+   * Returns a value, or an empty string if it is not set. Other keys need not be valid.
+   *
+   * @param key a key; a prefix followed by {@code *} for any key that has it; or {@code myid}
+   * @throws ConfigException in one line that names the file
+   */
+  public static String read(Path file, String key) {
+    ConfigFile source = ConfigFile.ofZooKeeper(file);
+    try {
+      DataLocations.settleZooKeeper(source);
+    } catch (ConfigException e) {
+      throw new ConfigException(file + ": " + e.getMessage());
+    }
+    Map<String, String> values = source.values();
+    if (key.equals("myid")) {
+      return MyId.text(Path.of(values.getOrDefault("dataDir", "").trim()));
+    }
+    if (!key.endsWith("*")) {
+      return values.getOrDefault(key, "").trim();
+    }
+    String prefix = key.substring(0, key.length() - 1);
+    return values.entrySet().stream()
+        .filter(entry -> entry.getKey().startsWith(prefix))
+        .map(entry -> entry.getValue().trim())
+        .findFirst()
+        .orElse("");
+  }
+}

@@ -1,0 +1,38 @@
+package io.castellan.server.zk.tool;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ZooSetting;
+import java.io.PrintStream;
+import java.nio.charset.Charset;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Prints a value of a zoo.cfg for the scripts, which parse only plain files themselves. */
+public final class SettingTool {
+  private static final int EXIT_CONFIG = 2;
+
+  private SettingTool() {}
+
+  /**
+   * Prints the value in the encoding of file names, or in one line why there is none.
+   *
+   * @param words the file and the key
+   * @return the exit code
+   */
+  public static int run(List<String> words, PrintStream out, PrintStream err) {
+    try {
+      if (words.size() != 2) {
+        throw new ConfigException("usage: setting FILE KEY");
+      }
+      String value = ZooSetting.read(Path.of(words.get(0)), words.get(1));
+      out.writeBytes(value.getBytes(Charset.forName(System.getProperty("sun.jnu.encoding"))));
+      return 0;
+    } catch (ConfigException e) {
+      err.println(e.getMessage());
+    } catch (InvalidPathException e) {
+      err.println(ConfigException.describe(e));
+    }
+    return EXIT_CONFIG;
+  }
+}
