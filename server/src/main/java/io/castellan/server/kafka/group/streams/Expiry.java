@@ -21,7 +21,8 @@ final class Expiry implements Turn {
   @Override
   public void change(long nowMs) {
     for (String memberId : memberIds) {
-      if (group.rows.members.get(memberId) != null) {
+      // A heartbeat that was queued before this turn has given its member a new session.
+      if (!group.live.sessions.has(memberId) && group.rows.members.get(memberId) != null) {
         group.remove(memberId, nowMs);
       }
     }

@@ -233,6 +233,9 @@ final class GroupCore {
       live.revocations.clear(memberId);
     } else if (!after.equals(before)) {
       live.revocations.set(memberId, nowMs + member.rebalanceTimeoutMs());
+    } else {
+      // Its deadline may have passed while this heartbeat was queued.
+      live.revocations.setIfNone(memberId, nowMs + member.rebalanceTimeoutMs());
     }
   }
 

@@ -12,6 +12,7 @@ import io.castellan.server.kafka.group.base.ModernGroup;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
 import io.castellan.server.kafka.shard.Effects;
 import io.netty.buffer.ByteBuf;
+import java.lang.annotation.Retention;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -202,6 +203,8 @@ public final class StreamsGroup implements ModernGroup {
   public void onTime(long nowMs, Effects out) {
     List<String> late = new ArrayList<>(core.live.sessions.takeDue(nowMs));
     late.addAll(core.live.revocations.takeDue(nowMs));
+    late.forEach(core.live.sessions::clear); // Expiry spares those that have a session again
+
     boolean gathered = core.live.gatheringUntilMs > 0 && !core.isGathering(nowMs);
     if (gathered) {
       core.live.gatheringUntilMs = 0;

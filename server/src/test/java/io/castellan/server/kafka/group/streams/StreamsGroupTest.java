@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.streams;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -133,6 +134,42 @@ class StreamsGroupTest {
     send(beat("a", "i", -2, null));
 
     assertEquals(0, send(join("a2", "i", 0)).errorCode());
+  }
+
+  @Test
+  void aMemberWhoseHeartbeatIsQueuedBehindALogWriteIsNotEvicted() {
+    int epoch = send(join("a", null, 0)).memberEpoch();
+    world.pass(44_000);
+    world.send(join("b", null, 0), outcome -> {}); // keeps the log busy
+    List<HeartbeatOutcome> queued = new ArrayList<>();
+    world.send(beat("a", null, epoch, null), queued::add);
+    world.pass(2_000);
+    world.commitAll();
+    assertEquals(List.of("a", "b"), memberIds());
+    assertEquals(0, queued.get(0).response().errorCode());
+    world.pass(45_000);
+    world.commitAll();
+    assertEquals(List.of(), memberIds());
+  }
+
+  @Test
+  void aMemberThatKeepsRevokedTasksIsEvictedAlthoughItSendsHeartbeats() {
+    send(join("a", null, 0));
+    int epoch = send(beat("a", null, 2, null)).memberEpoch();
+    send(join("b", null, 0));
+    for (int i = 0; i < 2; i++) {
+      assertEquals(0, send(beat("a", null, epoch, null)).errorCode());
+      world.pass(31_000);
+      world.commitAll();
+    }
+    assertFalse(memberIds().contains("a"));
+  }
+
+  private List<String> memberIds() {
+    return world.group().describe().members().stream()
+        .map(GroupPicture.Member::id)
+        .sorted()
+        .toList();
   }
 
   @Test
