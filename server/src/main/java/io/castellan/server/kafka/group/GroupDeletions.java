@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * How groups and their offsets end: by an admin, with their topics, or past their retention. Owned
@@ -26,6 +28,8 @@ import java.util.function.Consumer;
  * open transaction has committed gets a tombstone, too, or its marker would bring it back.
  */
 final class GroupDeletions {
+  private static final Logger log = LoggerFactory.getLogger(GroupDeletions.class);
+
   private final GroupTable groups;
   private final PendingOffsets pending;
   private final GroupSettings settings;
@@ -81,6 +85,10 @@ final class GroupDeletions {
         (error, laterMs, next) -> {
           if (error == ErrorCode.NONE) {
             remove(groupId, doomed);
+            log.info(
+                "Deleted a group and its offsets on a DeleteGroups request group={} offsets={}",
+                groupId,
+                doomed.size());
             boolean idle = entry.group.isEmpty() && entry.offsets.isEmpty();
             if (idle && groups.remove(entry)) {
               entry.group.abandon(ErrorCode.UNKNOWN_MEMBER_ID, laterMs, next);
@@ -137,6 +145,13 @@ final class GroupDeletions {
           if (error == ErrorCode.NONE) {
             remove(groupId, doomed);
             events.onDeleted(doomed.size());
+            if (!doomed.isEmpty()) {
+              log.info(
+                  "Deleted committed offsets on an OffsetDelete request group={} offsets={} topics={}",
+                  groupId,
+                  doomed.size(),
+                  topics(doomed));
+            }
             if (!outcome.isEmpty()) {
               buryIfLeftWithNothing(groupId, laterMs, next);
             }
@@ -227,6 +242,12 @@ final class GroupDeletions {
           expired,
           (nowMs, next) -> {
             events.onExpired(expired.size());
+            log.info(
+                "Deleted expired offsets; consumers of these partitions will start at auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer group={} offsets={} retentionMs={} topics={}",
+                entry.group.id(),
+                expired.size(),
+                settings.offsetsRetentionMs(),
+                topics(expired));
             dropped.then(nowMs, next);
           },
           out);
@@ -240,7 +261,16 @@ final class GroupDeletions {
 
   private void drop(String groupId, Collection<TopicPartition> partitions, Effects out) {
     if (!partitions.isEmpty()) {
-      dropThen(groupId, partitions, (nowMs, next) -> {}, out);
+      dropThen(
+          groupId,
+          partitions,
+          (nowMs, next) ->
+              log.info(
+                  "Deleted committed offsets because their topics were deleted group={} offsets={} topics={}",
+                  groupId,
+                  partitions.size(),
+                  topics(partitions)),
+          out);
     }
   }
 
@@ -257,6 +287,10 @@ final class GroupDeletions {
         });
   }
 
+  private static List<String> topics(Collection<TopicPartition> partitions) {
+    return partitions.stream().map(TopicPartition::topic).distinct().sorted().toList();
+  }
+
   private static List<CoordinatorRecord> tombstones(
       String groupId, Collection<TopicPartition> partitions) {
     return partitions.stream().map(gone -> OffsetRecords.deletedOffset(groupId, gone)).toList();
@@ -267,7 +301,15 @@ final class GroupDeletions {
       entry.group.abandon(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
       List<CoordinatorRecord> tombstones = entry.group.tombstones();
       if (!tombstones.isEmpty()) {
-        out.append(tombstones, (error, laterMs, next) -> {});
+        out.append(
+            tombstones,
+            (error, laterMs, next) -> {
+              if (error == ErrorCode.NONE) {
+                log.info(
+                    "Deleted a group that has no members and no offsets group={}",
+                    entry.group.id());
+              }
+            });
       }
     }
   }

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * DeleteShareGroupOffsets: an empty share group forgets topics, and begins anew with them if it
@@ -29,6 +31,8 @@ import java.util.function.Supplier;
  */
 public final class DeleteShareGroupOffsetsHandler
     implements Handler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
+  private static final Logger log = LoggerFactory.getLogger(DeleteShareGroupOffsetsHandler.class);
+
   private final ShareGroups groups;
   private final Supplier<ClusterImage> cluster;
   private final StateStore store;
@@ -109,6 +113,13 @@ public final class DeleteShareGroupOffsetsHandler
       begun
           .getOrDefault(topicId, Set.of())
           .forEach(number -> keys.add(new ShareKey(request.groupId(), topicId, number)));
+    }
+    if (!keys.isEmpty()) {
+      log.info(
+          "Deleting share group offsets on a DeleteShareGroupOffsets request group={} partitions={} topics={}",
+          request.groupId(),
+          keys.size(),
+          ids.keySet());
     }
     Outcomes<ErrorCode> outcomes =
         new Outcomes<>(keys.size(), errors -> answer.send(response(context, request, ids, begun)));

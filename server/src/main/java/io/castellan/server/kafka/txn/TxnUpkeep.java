@@ -6,12 +6,16 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Aborts transactions that stay open for too long, and forgets transactional ids that nobody uses.
  * Owned by its shard.
  */
 final class TxnUpkeep {
+  private static final Logger log = LoggerFactory.getLogger(TxnUpkeep.class);
+
   /** As much as stock puts into a batch of tombstones; ids may be long. */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
@@ -64,6 +68,11 @@ final class TxnUpkeep {
       }
       anyOpen = true;
       if (!entry.writing && current.startMs() + current.timeoutMs() < nowMs) {
+        log.info(
+            "Aborting a transaction that exceeded its producer's transaction.timeout.ms transactionalId={} producerId={} timeoutMs={}",
+            entry.id,
+            current.producerId(),
+            current.timeoutMs());
         endings.fence(entry, (error, laterMs, next) -> {}, nowMs, out);
       }
     }
@@ -114,6 +123,13 @@ final class TxnUpkeep {
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);
             }
+          }
+          if (error == ErrorCode.NONE) {
+            log.info(
+                "Deleted transactional ids that were unused for transactional.id.expiration.ms count={} expirationMs={} ids={}",
+                expired.size(),
+                settings.idExpirationMs(),
+                expired.stream().map(entry -> entry.id).toList());
           }
         });
   }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.CapturedLog;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.group.base.Committer;
 import io.castellan.server.kafka.group.base.GroupSettings;
@@ -209,6 +210,26 @@ class GroupShardTest {
     assertNull(shard.offset("g", T0));
     assertNull(shard.group("g"));
     assertTrue(loaded().groups().isEmpty(), "tombstones hold after a reload");
+  }
+
+  @Test
+  void deletionsAreLoggedWithTheirReason() {
+    try (CapturedLog log = new CapturedLog(GroupDeletions.class)) {
+      commit("deleted", -1, 7, "");
+      delete("deleted");
+      commit("emptied", -1, 7, "");
+      deleteOffset("emptied", T0);
+      commit("idle", -1, 7, "");
+      pass(RETENTION_MS + CHECK_MS);
+      assertEquals(
+          List.of(
+              "Deleted a group and its offsets on a DeleteGroups request group=deleted offsets=1",
+              "Deleted committed offsets on an OffsetDelete request group=emptied offsets=1 topics=[t]",
+              "Deleted expired offsets; consumers of these partitions will start at auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer group=idle offsets=1 retentionMs="
+                  + RETENTION_MS
+                  + " topics=[t]"),
+          log.lines());
+    }
   }
 
   @Test

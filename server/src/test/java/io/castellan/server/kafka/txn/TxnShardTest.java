@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.CapturedLog;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
 import io.castellan.server.kafka.shard.Effects;
@@ -172,6 +173,18 @@ class TxnShardTest {
     pass(11_000);
     assertNull(shard.transaction("x"));
     assertEquals("71 0", init(-1, NONE));
+  }
+
+  @Test
+  void anExpiredIdIsLogged() {
+    try (CapturedLog log = new CapturedLog(TxnUpkeep.class)) {
+      assertEquals("70 0", init(-1, NONE));
+      pass(60_000);
+      assertEquals(
+          List.of(
+              "Deleted transactional ids that were unused for transactional.id.expiration.ms count=1 expirationMs=50000 ids=[x]"),
+          log.lines());
+    }
   }
 
   @Test
