@@ -79,7 +79,7 @@ final class FetchInFlight {
   }
 
   private void attempt() {
-    FetchRound round = new FetchRound(partitions, context, scope, reader, maxBytes);
+    FetchRound round = new FetchRound(partitions, context, scope, reader, minBytes, maxBytes);
     try {
       round.read();
     } catch (RuntimeException bug) {
@@ -112,7 +112,7 @@ final class FetchInFlight {
   }
 
   private boolean isDue(FetchRound round) {
-    return round.mustAnswer() || round.isEnough(minBytes) || leftNanos() <= 0;
+    return round.mustAnswer() || round.isEnough() || leftNanos() <= 0;
   }
 
   private boolean needsConversion(FetchRound round) {
@@ -189,7 +189,7 @@ final class FetchInFlight {
   private void await(FetchRound round) {
     FetchWait next =
         new FetchWait(
-            Math.max(1, minBytes - round.bytes()),
+            Math.max(1, round.missingBytes()),
             round.watches(),
             () -> context.eventLoop().execute(this::onWoken));
     wait = next;

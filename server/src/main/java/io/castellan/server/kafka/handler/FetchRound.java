@@ -60,6 +60,11 @@ final class FetchRound {
   private final List<PutOff> putOff = new ArrayList<>();
   private int remainingBytes;
   private long bytes;
+  private final int minBytes;
+
+  /** Bytes that are ready and do not fit their partition's limit; counted up to the minimum. */
+  private long withheldBytes;
+
   private boolean mustAnswer;
   private boolean keepsUp;
 
@@ -71,7 +76,9 @@ final class FetchRound {
       RequestContext context,
       FetchScope scope,
       FetchReader reader,
+      int minBytes,
       int maxBytes) {
+    this.minBytes = minBytes;
     this.partitions = partitions;
     this.context = context;
     this.scope = scope;
@@ -231,6 +238,9 @@ final class FetchRound {
         keepsUp = keepsUp || slice.isJustWritten();
         inOlderSegment |= slice.isBeforeSegmentOf(isolation);
         remainingBytes = Math.max(0, remainingBytes - slice.sizeInBytes());
+        if (slice.sizeInBytes() >= maxBytes && !isEnough()) {
+          withheldBytes += withheld(view, wanted.fetchOffset(), slice, mayWait);
+        }
       }
       FetchReading found = FetchReading.of(topic, target, view, slice, maxBytes, aborted);
       slice = null;
@@ -243,6 +253,22 @@ final class FetchRound {
         slice.release();
       }
     }
+  }
+
+  /**
+   * How many bytes follow a slice that its limit has cut short. They count towards the minimum:
+   * waiting cannot make this partition's part of the response any larger.
+   */
+  private int withheld(LogView view, long offset, LogSlice slice, boolean mayWait) {
+    int wanted = (int) Math.min(slice.sizeInBytes() + missingBytes(), Integer.MAX_VALUE);
+    LogRead longer = view.read(offset, wanted, isolation, true, mayWait);
+    LogSlice all = longer == null ? null : longer.slice();
+    if (all == null) {
+      return 0;
+    }
+    int ready = all.sizeInBytes();
+    all.release();
+    return Math.max(0, ready - slice.sizeInBytes());
   }
 
   /** What a client of this version cannot read, whatever there is. */
@@ -307,11 +333,16 @@ final class FetchRound {
   }
 
   /**
-   * Whether what was found need not wait for more to come. A slice ends with its segment at the
-   * latest: whoever reads old ones gets them one by one, as from stock, however small they are.
+   * Whether the fetch need not wait for more records. A slice ends with its segment at the latest,
+   * so a reader of old segments gets them one by one, as from Apache Kafka, however small they are.
    */
-  boolean isEnough(int minBytes) {
-    return bytes >= minBytes || inOlderSegment;
+  boolean isEnough() {
+    return missingBytes() <= 0 || inOlderSegment;
+  }
+
+  /** How many bytes have to arrive until the logs hold the fetch's minimum. */
+  long missingBytes() {
+    return minBytes - bytes - withheldBytes;
   }
 
   /** How many bytes were found. */

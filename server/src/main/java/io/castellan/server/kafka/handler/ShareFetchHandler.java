@@ -93,9 +93,32 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
     }
     context.releaseFrame(); // nothing of the request refers to it, and a fetch may wait
     new ShareFetchInFlight(
-            partitions, leaders, member, context, request, scope.partitions(), answer)
+            partitions,
+            leaders,
+            member,
+            context,
+            withoutEntries(request),
+            scope.partitions(),
+            answer)
         .limits(maxBytes, traffic)
         .start(said);
+  }
+
+  /** What a fetch keeps while it waits; the session has the partitions, each once. */
+  private static ShareFetch.Request withoutEntries(ShareFetch.Request request) {
+    return new ShareFetch.Request(
+        request.groupId(),
+        request.memberId(),
+        request.shareSessionEpoch(),
+        request.maxWaitMs(),
+        request.minBytes(),
+        request.maxBytes(),
+        request.maxRecords(),
+        request.batchSize(),
+        request.shareAcquireMode(),
+        request.isRenewAck(),
+        List.of(),
+        List.of());
   }
 
   /** Whoever asks for more time with records cannot get others in the same request (KIP-1222). */

@@ -108,7 +108,10 @@ final class ShareFetchInFlight {
           if (request.shareSessionEpoch() < 0) {
             member.endSession();
             finish();
-          } else if (request.isRenewAck() || wanted.isEmpty() || request.maxRecords() <= 0) {
+          } else if (request.isRenewAck()
+              || wanted.isEmpty()
+              || request.maxRecords() <= 0
+              || request.maxBytes() <= 0) {
             finish();
           } else {
             attempt();
@@ -119,8 +122,46 @@ final class ShareFetchInFlight {
   private void attempt() {
     watches = new ArrayList<>();
     wake = new ShareWake(() -> context.eventLoop().execute(this::onWoken));
+    int minBytes = Math.min(request.minBytes(), maxBytes);
+    if (minBytes > 1 && mayWait()) {
+      measure(0, minBytes, wake);
+    } else {
+      acquire(wake);
+    }
+  }
+
+  private boolean mayWait() {
+    return !closed
+        && request.minBytes() > 0
+        && deadlineNanos - System.nanoTime() > 0
+        && !context.closeHooks().isInputClosed();
+  }
+
+  /** Finds out whether the minimum is ready before any record is locked for the member. */
+  private void measure(int index, int missingBytes, ShareWake waker) {
+    boolean tooFew = missingBytes > 0 && mayWait();
+    if (tooFew && index == wanted.size()) {
+      await(missingBytes, waker);
+      return;
+    }
+    PartitionProxy partition = tooFew ? member.reach(wanted.get(index)).partition() : null;
+    if (partition == null) {
+      acquire(waker);
+      return;
+    }
+    watch(partition);
+    leaders.readyBytes(
+        wanted.get(index),
+        partition,
+        missingBytes,
+        ready ->
+            context.eventLoop().execute(() -> measure(index + 1, missingBytes - ready, waker)));
+  }
+
+  private void acquire(ShareWake waker) {
+    watches.clear();
     // A member that reads many partitions begins with another one each time.
-    ask(0, Math.floorMod(request.shareSessionEpoch(), wanted.size()), wake);
+    ask(0, Math.floorMod(request.shareSessionEpoch(), wanted.size()), waker);
   }
 
   /** Asks one partition after another, from one on, until there is enough. */
@@ -177,8 +218,7 @@ final class ShareFetchInFlight {
   }
 
   private void decide() {
-    long leftNanos = deadlineNanos - System.nanoTime();
-    if (closed || found.isNews() || leftNanos <= 0 || context.closeHooks().isInputClosed()) {
+    if (found.isNews() || !mayWait()) {
       finish();
       return;
     }
@@ -186,11 +226,18 @@ final class ShareFetchInFlight {
     if (waker == null || waker.isDone()) {
       attempt(); // somebody has woken it while the later partitions were asked
     } else {
-      FetchWait next = new FetchWait(1, watches, waker::wake);
-      wait = next;
-      timer = context.eventLoop().schedule(waker::wake, leftNanos, TimeUnit.NANOSECONDS);
-      next.start();
+      await(1, waker);
     }
+  }
+
+  private void await(int missingBytes, ShareWake waker) {
+    FetchWait next = new FetchWait(missingBytes, watches, waker::wake);
+    wait = next;
+    timer =
+        context
+            .eventLoop()
+            .schedule(waker::wake, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    next.start();
   }
 
   private void onWoken() {

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -114,6 +115,28 @@ public final class ShareLeaders implements AutoCloseable {
                   found.accept(reading);
                 },
                 error -> found.accept(ShareReading.nothing(toMember(error)))));
+  }
+
+  /**
+   * See {@link ShareReader#readyBytes}. An error counts as enough, so that the fetch reports it.
+   */
+  public void readyBytes(
+      ShareKey key, PartitionProxy partition, int wantedBytes, IntConsumer ready) {
+    visit(
+        key,
+        seat ->
+            seat.use(
+                partition,
+                (core, asked, now, nowMs) -> {
+                  int bytes;
+                  try {
+                    bytes = ShareReader.readyBytes(core, asked.view(), now, wantedBytes);
+                  } catch (StorageException loggedByTheFetch) {
+                    bytes = wantedBytes;
+                  }
+                  ready.accept(bytes);
+                },
+                error -> ready.accept(wantedBytes)));
   }
 
   /**

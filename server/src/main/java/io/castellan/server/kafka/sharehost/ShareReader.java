@@ -45,6 +45,26 @@ final class ShareReader {
     return view.limit(isolation(settings));
   }
 
+  /**
+   * How many bytes a member could get now, counted up to {@code wantedBytes}, without acquiring
+   * them. Where waiting for appends would not help, the result is {@code wantedBytes}.
+   */
+  static int readyBytes(
+      SharePartition core, LogView view, ShareSettings settings, int wantedBytes) {
+    core.onLogStart(view.logStartOffset());
+    if (!core.hasRoom()) {
+      return wantedBytes;
+    }
+    LogRead read = view.read(core.fetchOffset(), wantedBytes, isolation(settings), true);
+    LogSlice slice = read.slice();
+    if (slice == null) {
+      return read.error() == ErrorCode.NONE ? 0 : wantedBytes;
+    }
+    int ready = slice.isBeforeSegmentOf(isolation(settings)) ? wantedBytes : slice.sizeInBytes();
+    slice.release();
+    return ready;
+  }
+
   /** Acquires records for a member, with the batches that they are in. */
   static ShareReading read(
       SharePartition core,

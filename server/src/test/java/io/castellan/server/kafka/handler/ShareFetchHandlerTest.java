@@ -30,7 +30,9 @@ import io.netty.channel.local.LocalIoHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +44,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member fetches from several partitions, and others of its group are quicker or slower. */
 class ShareFetchHandlerTest {
@@ -153,14 +157,19 @@ class ShareFetchHandlerTest {
 
   /** A member's first request, for both partitions. */
   private void request(EventLoop loop) {
+    request(loop, 1, 1_000_000, 0, 1);
+  }
+
+  /** A member's first request, which may wait for ten minutes. */
+  private void request(EventLoop loop, int minBytes, int maxBytes, int... partitions) {
     ShareFetch.Request request =
         new ShareFetch.Request(
             GROUP,
             "slow",
             0,
-            60_000,
-            1,
-            1_000_000,
+            600_000,
+            minBytes,
+            maxBytes,
             10,
             10,
             (byte) 1,
@@ -168,9 +177,9 @@ class ShareFetchHandlerTest {
             List.of(
                 new ShareFetch.Request.FetchTopic(
                     LedPartitions.TOPIC_ID,
-                    List.of(
-                        new ShareFetch.Request.FetchPartition(0, List.of()),
-                        new ShareFetch.Request.FetchPartition(1, List.of())))),
+                    Arrays.stream(partitions)
+                        .mapToObj(index -> new ShareFetch.Request.FetchPartition(index, List.of()))
+                        .toList())),
             List.of());
     RequestContext context =
         RequestContext.withoutFrame(
@@ -207,6 +216,48 @@ class ShareFetchHandlerTest {
     public void close(String why) {
       throw new AssertionError(why);
     }
+  }
+
+  private long acquiredRecords() throws InterruptedException {
+    return Objects.requireNonNull(answers.poll(60, TimeUnit.SECONDS)).responses().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .flatMap(partition -> partition.acquiredRecords().stream())
+        .mapToLong(range -> range.lastOffset() - range.firstOffset() + 1)
+        .sum();
+  }
+
+  /** Each row is what Apache Kafka 4.4 acquires, without waiting. A batch has 69 bytes. */
+  @ParameterizedTest
+  @CsvSource({
+    "2, 1, 0, 0",
+    "2, 1, -1, 0",
+    "2, 1, 1, 1",
+    "2, 1, 2147483647, 2",
+    "2, 100, 1000, 2",
+    "2, 10000, 10, 1",
+    "0, 0, 1000, 0",
+    "0, -1, 1000, 0"
+  })
+  void extremeByteLimits(int records, int minBytes, int maxBytes, int acquired) throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    for (int i = 0; i < records; i++) {
+      LedPartitions.append(partition);
+    }
+    request(loops.next(), minBytes, maxBytes, 0);
+    assertEquals(acquired, acquiredRecords());
+  }
+
+  @Test
+  void waitsForMinBytesWithoutLockingRecords() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    LedPartitions.append(partition);
+    EventLoop loop = loops.next();
+    request(loop, 100, 1000, 0);
+    settle(loop, partition);
+    assertEquals(1, fetch("quick", partition));
+    LedPartitions.append(partition);
+    LedPartitions.append(partition);
+    assertEquals(2, acquiredRecords());
   }
 
   @Test

@@ -1,0 +1,107 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Every fetch may wait for ten minutes, so one that waits in vain fails by the client's timeout.
+ */
+class FetchMinBytesTest {
+  private static final int BATCH_BYTES = 1070;
+
+  private DataPath broker;
+  private WireClient client;
+
+  @BeforeEach
+  void start(@TempDir Path dir) throws Exception {
+    broker = new DataPath(dir);
+    broker.createTopic("t", 1, Map.of());
+    client = new WireClient(broker.address());
+    append(5);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    client.close();
+    broker.close();
+  }
+
+  private void append(int batches) throws Exception {
+    for (int i = 0; i < batches; i++) {
+      ByteBuf records = Unpooled.directBuffer();
+      RecordBatchBuilder builder = new RecordBatchBuilder(records);
+      builder.append(System.currentTimeMillis(), null, new byte[1000]);
+      builder.finish();
+      broker.appendAsCoordinator("t", records);
+    }
+  }
+
+  private int send(int minBytes, int maxBytes, int partitionMaxBytes) throws IOException {
+    Fetch.Request.Partition partition =
+        new Fetch.Request.Partition(0, -1, 0, -1, -1, partitionMaxBytes, Uuid.ZERO, Long.MAX_VALUE);
+    return client.send(
+        ApiKey.FETCH,
+        12,
+        new Fetch.Request(
+            null,
+            -1,
+            new Fetch.Request.ReplicaState(-1, -1),
+            600_000,
+            minBytes,
+            maxBytes,
+            (byte) 0,
+            0,
+            -1,
+            List.of(new Fetch.Request.Topic("t", Uuid.ZERO, List.of(partition))),
+            List.of(),
+            ""));
+  }
+
+  private Fetch.Response.PartitionData receive(int id) throws IOException {
+    return ((Fetch.Response) client.receive(ApiKey.FETCH, 12, id))
+        .responses()
+        .get(0)
+        .partitions()
+        .get(0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "5000, 100000, 2140, 2",
+    "5000, 100000, 0, 1",
+    "5000, 100000, -1, 1",
+    "2147483647, 2140, 100000, 2",
+    "2147483647, 0, 100000, 1",
+    "1, -1, 100000, 1",
+    "-1, 2147483647, 2147483647, 5"
+  })
+  void respondsAtOnceWhenTheMinimumIsReady(
+      int minBytes, int maxBytes, int partitionMaxBytes, int batches) throws IOException {
+    Fetch.Response.PartitionData found = receive(send(minBytes, maxBytes, partitionMaxBytes));
+    assertEquals(batches * BATCH_BYTES, Objects.requireNonNull(found.records()).sizeInBytes());
+  }
+
+  @Test
+  void waitsUntilTheLogHoldsTheMinimum() throws Exception {
+    int id = send(7 * BATCH_BYTES, 100_000, BATCH_BYTES);
+    append(2);
+    assertEquals(7, receive(id).highWatermark());
+  }
+}
