@@ -27,9 +27,12 @@ public interface Answer<R extends Record> {
   void close(String why);
 
   /**
-   * Rejects the request because its response would exceed {@link RequestLimits#maxResponseBytes}.
+   * Rejects a request that exceeds one of the {@link RequestLimits}: with an error where the
+   * response has one for the whole request, else by closing the connection.
+   *
+   * @param why names the limit and a remedy
    */
-  default void tooLarge() {
-    close(RequestLimits.get().responseTooLarge());
+  default void reject(String why) {
+    close(why);
   }
 }

@@ -114,8 +114,8 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
   }
 
   @Override
-  public void tooLarge() {
-    reject(new RequestRejectedException(RequestLimits.get().responseTooLarge(), false));
+  public void reject(String why) {
+    reject(new RequestRejectedException(why, false));
   }
 
   private void reject(RequestRejectedException why) {

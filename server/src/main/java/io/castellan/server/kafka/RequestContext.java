@@ -108,7 +108,11 @@ public final class RequestContext {
     } catch (LimitExceededException e) {
       throw new RequestRejectedException(RequestLimits.describe(e), false);
     }
-    decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + reader.copiedBytes();
+    long fieldBytes = reader.copiedBytes() + RepeatedGroupIds.bytes(request, reader.entries());
+    if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
+      throw new RequestRejectedException(limits.groupIdTooOften(), false);
+    }
+    decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + fieldBytes;
     if (decodedBytes > LargeMessages.THRESHOLD_BYTES && isHeldUntilAnswered(api())) {
       LargeMessages.OF_PROCESS.holdRequest(decodedBytes, limits);
       heldAsLarge = true;

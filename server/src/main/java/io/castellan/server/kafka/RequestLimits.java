@@ -44,6 +44,12 @@ public record RequestLimits(
   /** An estimate of the heap that an entry takes, decoded and with its part of the response. */
   static final int BYTES_PER_ENTRY = 256;
 
+  /** The heap that a new partition takes, with a margin; an empty one keeps about 5 KB. */
+  private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
+
+  /** The part of the heap that one request's new partitions leave to everything else. */
+  private static final long RESERVED_BYTES = 160 << 20;
+
   private static volatile @Nullable RequestLimits current;
 
   /**
@@ -70,7 +76,11 @@ public record RequestLimits(
         new ReadLimits(
             Math.max(entries, entriesByHeap), Math.max(fieldBytes, fieldBytesByHeap), false),
         intValue(properties, CHANGES, DEFAULT_CHANGES),
-        intValue(properties, NEW_PARTITIONS, Math.min(heapBytes / (24 << 10), 100_000)),
+        intValue(
+            properties,
+            NEW_PARTITIONS,
+            Math.min(
+                Math.max((heapBytes - RESERVED_BYTES) / BYTES_PER_NEW_PARTITION, 2_000), 100_000)),
         intValue(properties, RESPONSE_BYTES, Math.min(heapBytes / 8, 256 << 20)),
         NumberProperty.positive(properties, HELD_BYTES, heapBytes / 3, Long.MAX_VALUE));
   }
@@ -110,6 +120,15 @@ public record RequestLimits(
     return e.limit() == LimitExceededException.Limit.ENTRIES
         ? exceeded("has", e.max(), "entries", ENTRIES)
         : exceeded("has", e.max(), "bytes in strings and byte fields", FIELD_BYTES);
+  }
+
+  /** The error message for a request that is too large by {@link RepeatedGroupIds}. */
+  String groupIdTooOften() {
+    return exceeded(
+        "has",
+        client.maxCopiedBytes(),
+        "bytes in strings, counting its group id once per entry",
+        FIELD_BYTES);
   }
 
   /** The error message for a request whose response is too large. */

@@ -5,6 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.controller.ClusterMember;
 import java.util.Map;
 import java.util.Set;
@@ -19,6 +20,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class AutoCreation {
   private static final Logger log = LoggerFactory.getLogger(AutoCreation.class);
+
+  /** Of the topics that are being created, and of those whose failure has been logged. */
+  private static final int MAX_TOPICS = 1000;
 
   private final ClusterMember member;
   private final BrokerConfig config;
@@ -44,6 +48,10 @@ public final class AutoCreation {
     if (TopicNames.objection(topic) != null) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
+    if (underWay.contains(topic)
+        || (underWay.size() >= maxAtOnce() && !TopicNames.isInternal(topic))) {
+      return ErrorCode.LEADER_NOT_AVAILABLE;
+    }
     NewTopic planned;
     try {
       planned = NewTopic.of(wish(topic), member.image(), config);
@@ -51,8 +59,15 @@ public final class AutoCreation {
       if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
         return ErrorCode.LEADER_NOT_AVAILABLE; // it has come into being since we looked
       }
+      if (complainedOf.size() >= MAX_TOPICS) {
+        complainedOf.clear();
+      }
       if (complainedOf.add(topic)) {
-        log.error("topic not created on demand topic={} reason={}", topic, e.getMessage());
+        log.error(
+            "topic not created on demand topic={} reason={}{}",
+            topic,
+            e.getMessage(),
+            e.error().code() == ErrorCode.INVALID_REPLICATION_FACTOR ? remedy(topic) : "");
       }
       return e.error().code();
     }
@@ -70,6 +85,24 @@ public final class AutoCreation {
               });
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  /** How many topics may be created on demand at a time. */
+  public int maxAtOnce() {
+    int partitions = Math.max(1, config.topicCreation().partitionCount());
+    return Math.max(1, Math.min(MAX_TOPICS, RequestLimits.get().maxNewPartitions() / partitions));
+  }
+
+  private static String remedy(String topic) {
+    return switch (topic) {
+      case TopicNames.CONSUMER_OFFSETS ->
+          " Consumer groups cannot work until more brokers start or offsets.topic.replication.factor is lowered";
+      case TopicNames.TRANSACTION_STATE ->
+          " Transactions cannot work until more brokers start or transaction.state.log.replication.factor and transaction.state.log.min.isr are lowered";
+      case TopicNames.SHARE_GROUP_STATE ->
+          " Share groups cannot work until more brokers start or share.coordinator.state.topic.replication.factor and share.coordinator.state.topic.min.isr are lowered";
+      default -> " Start more brokers or lower default.replication.factor";
+    };
   }
 
   private NewTopic.Wish wish(String topic) {

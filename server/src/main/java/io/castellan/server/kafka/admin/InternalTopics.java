@@ -2,6 +2,7 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -42,9 +43,21 @@ public final class InternalTopics {
   public void create(Collection<NewTopic.Wish> wishes, int pauseMs) {
     long nowMs = clock.monotonicMs();
     attempts.values().removeIf(attempt -> attempt.untilMs <= nowMs);
+    long partitions = 0;
     for (NewTopic.Wish wish : wishes) {
-      if (attempts.putIfAbsent(wish.name(), new Attempt(UNDER_WAY, "")) == null) {
+      if (partitions > 0
+          && partitions + wish.partitions() > RequestLimits.get().maxNewPartitions()) {
+        return; // the next heartbeat asks for the rest
+      }
+      if (attempts.putIfAbsent(wish.name(), new Attempt(UNDER_WAY, "")) != null) {
+        continue;
+      }
+      String excess = RequestLimits.get().checkNewPartitions(wish.partitions());
+      if (excess == null) {
+        partitions += Math.max(1, wish.partitions());
         create(wish, pauseMs);
+      } else {
+        onEnd(wish.name(), ErrorCode.INVALID_PARTITIONS, excess, pauseMs);
       }
     }
   }

@@ -22,6 +22,9 @@ public record NewTopic(
   /** Stands for the broker's default, where a count is asked for (KIP-464). */
   public static final int DEFAULT = -1;
 
+  /** A manual assignment may name brokers that do not exist, so their number does not bound it. */
+  private static final int MAX_REPLICAS = 1000;
+
   /**
    * What is wished for.
    *
@@ -112,6 +115,15 @@ public record NewTopic(
         throw new RefusedException(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes an empty replica list.");
+      }
+      if (replicas.size() > MAX_REPLICAS) {
+        throw new RefusedException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "A partition has "
+                + replicas.size()
+                + " replicas (expected: <= "
+                + MAX_REPLICAS
+                + ").");
       }
       if (replicas.stream().distinct().count() != replicas.size()) {
         throw new RefusedException(

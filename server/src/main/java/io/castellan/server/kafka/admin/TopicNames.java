@@ -67,7 +67,7 @@ public final class TopicNames {
     }
     List<String> colliding =
         existing.stream()
-            .filter(other -> !other.equals(name) && other.replace('.', '_').equals(folded))
+            .filter(other -> other.length() == name.length() && collide(name, other))
             .sorted()
             .toList();
     if (!colliding.isEmpty()) {
@@ -75,6 +75,18 @@ public final class TopicNames {
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "Topic '" + name + "' collides with existing topics: " + String.join(", ", colliding));
     }
+  }
+
+  /** Whether two names of equal length differ, and only in dots and underscores. */
+  private static boolean collide(String name, String other) {
+    for (int i = name.length() - 1; i >= 0; i--) {
+      char a = name.charAt(i);
+      char b = other.charAt(i);
+      if ((a == '.' ? '_' : a) != (b == '.' ? '_' : b)) {
+        return false;
+      }
+    }
+    return !name.equals(other);
   }
 
   /** Fails unless a name is well-formed. */

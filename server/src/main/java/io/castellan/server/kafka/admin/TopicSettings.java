@@ -8,8 +8,11 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.config.ValueType;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -95,8 +98,9 @@ public final class TopicSettings {
       case DELETE -> config.remove(name);
       case APPEND -> {
         List<String> list = list(table, config, name, "append");
+        Set<String> present = new HashSet<>(list);
         for (String element : split(value)) {
-          if (!list.contains(element)) {
+          if (present.add(element)) {
             list.add(element);
           }
         }
@@ -104,10 +108,22 @@ public final class TopicSettings {
       }
       case SUBTRACT -> {
         List<String> list = list(table, config, name, "subtract");
-        split(value).forEach(list::remove);
-        config.put(name, String.join(",", list));
+        config.put(name, String.join(",", subtract(list, split(value))));
       }
     }
+  }
+
+  /** Each of the removed elements takes away its first occurrence. */
+  private static List<String> subtract(List<String> list, List<String> removed) {
+    Map<String, Integer> pending = new HashMap<>();
+    removed.forEach(element -> pending.merge(element, 1, Integer::sum));
+    List<String> rest = new ArrayList<>();
+    for (String element : list) {
+      if (pending.merge(element, -1, Integer::sum) < 0) {
+        rest.add(element);
+      }
+    }
+    return rest;
   }
 
   private static List<String> list(

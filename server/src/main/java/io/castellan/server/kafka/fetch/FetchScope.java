@@ -24,7 +24,7 @@ public final class FetchScope {
   private final FetchSessions sessions;
   private final ErrorCode error;
   private final @Nullable FetchSession session;
-  private final Fetch.Request request;
+  private final boolean follower;
   private final boolean byId;
   private final int epoch;
   private List<FetchTarget> targets;
@@ -40,7 +40,8 @@ public final class FetchScope {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    this.request = request;
+    this.follower = FetchSessions.isFollower(request); // a waiting fetch must not keep the request
+
     this.byId = byId;
     this.targets = targets;
     this.epoch = epoch;
@@ -155,6 +156,6 @@ public final class FetchScope {
     for (int i = 0; i < answers.size(); i++) {
       targets.get(i).tell(answers.get(i));
     }
-    return sessions.create(request, byId, targets);
+    return sessions.create(follower, byId, targets);
   }
 }

@@ -22,7 +22,15 @@ final class FetchSession {
   static final int FIRST_EPOCH = 1;
 
   /** A partition's name within a session. */
-  private record Key(String topic, Uuid topicId, int partition) {}
+  record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
+    /** Keeps a hash table fast when a client chooses topics whose hash codes collide. */
+    @Override
+    public int compareTo(Key other) {
+      int order = Integer.compare(partition, other.partition);
+      order = order != 0 ? order : topicId.compareTo(other.topicId);
+      return order != 0 ? order : topic.compareTo(other.topic);
+    }
+  }
 
   private final int id;
   private final boolean follower;
@@ -177,7 +185,7 @@ final class FetchSession {
     }
   }
 
-  private static Key keyOf(FetchTarget target) {
+  static Key keyOf(FetchTarget target) {
     return new Key(target.topic(), target.topicId(), target.wanted().partition());
   }
 }

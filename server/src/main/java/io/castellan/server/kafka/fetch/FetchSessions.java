@@ -4,7 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,7 +37,11 @@ public final class FetchSessions {
    * How many partitions all sessions may have together: they are what a session costs, some 250
    * bytes each.
    */
-  private static final int MAX_PARTITIONS = 1 << 20;
+  static final int MAX_PARTITIONS =
+      (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 2048);
+
+  /** Up to so many partitions, comparing each pair is cheaper than a hash table. */
+  private static final int FEW_PARTITIONS = 64;
 
   private static final int CONSUMER = -1;
 
@@ -126,7 +132,32 @@ public final class FetchSessions {
         targets.add(new FetchTarget(topic.topic(), topic.topicId(), wanted));
       }
     }
-    return targets;
+    return targets.size() <= FEW_PARTITIONS && !hasRepeats(targets) ? targets : merged(targets);
+  }
+
+  private static boolean hasRepeats(List<FetchTarget> targets) {
+    for (int i = 1; i < targets.size(); i++) {
+      FetchTarget one = targets.get(i);
+      for (int j = 0; j < i; j++) {
+        FetchTarget other = targets.get(j);
+        if (one.wanted().partition() == other.wanted().partition()
+            && one.topicId().equals(other.topicId())
+            && one.topic().equals(other.topic())) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /**
+   * As in Apache Kafka, a repeated partition is read once: in its first place, as its last entry
+   * says.
+   */
+  private static List<FetchTarget> merged(List<FetchTarget> targets) {
+    Map<FetchSession.Key, FetchTarget> last = new LinkedHashMap<>(2 * targets.size());
+    targets.forEach(target -> last.put(FetchSession.keyOf(target), target));
+    return last.size() == targets.size() ? targets : new ArrayList<>(last.values());
   }
 
   static boolean isFollower(Fetch.Request request) {
@@ -138,8 +169,10 @@ public final class FetchSessions {
    *
    * @return its id, or {@link #NO_SESSION}
    */
-  int create(Fetch.Request request, boolean byId, List<FetchTarget> targets) {
-    if (slots == 0 || targets.isEmpty() || hasImpossibleNames(request)) {
+  int create(boolean follower, boolean byId, List<FetchTarget> targets) {
+    if (slots == 0
+        || targets.isEmpty()
+        || targets.stream().anyMatch(target -> target.topic().length() > LONGEST_NAME)) {
       return NO_SESSION;
     }
     if (!making.compareAndSet(false, true)) {
@@ -147,7 +180,7 @@ public final class FetchSessions {
     }
     try {
       long nowMs = clock.monotonicMs();
-      boolean follower = isFollower(request);
+
       int id = freeId();
       if (!hasRoom(follower, targets.size(), id, nowMs)) {
         return NO_SESSION;
@@ -179,7 +212,11 @@ public final class FetchSessions {
 
   private boolean hasRoom(boolean follower, int size, int id, long nowMs) {
     if (partitionCount() + size > MAX_PARTITIONS) {
-      return false;
+      // Abandoned sessions must not keep the budget for ever.
+      sessions.values().removeIf(session -> nowMs - session.usedMs() > EVICTABLE_MS);
+      if (partitionCount() + size > MAX_PARTITIONS) {
+        return false;
+      }
     }
     if (sessions.size() < slots) {
       return true;

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.group.base.AppendErrors;
 import io.castellan.server.kafka.group.base.CommitCheck;
 import io.castellan.server.kafka.group.base.Committer;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Owned by its shard's lane.
  */
 final class OffsetCommits {
+  /** Each record's key repeats the group and the topic, so the keys can dwarf the request. */
+  private final int maxKeyBytes = RequestLimits.get().client().maxCopiedBytes();
+
   private final GroupTable groups;
   private final GroupSettings settings;
   private final GroupEvents events;
@@ -43,6 +47,7 @@ final class OffsetCommits {
       Effects out) {
     CommitCheck check = checkCommit(groups.get(groupId), request, nowMs);
     List<CoordinatorRecord> records = new ArrayList<>();
+    long[] keyBytes = {0};
     List<ErrorCode> checked =
         each(
             request,
@@ -54,9 +59,19 @@ final class OffsetCommits {
               if (tooLarge(offset.committed().metadata())) {
                 return ErrorCode.OFFSET_METADATA_TOO_LARGE;
               }
-              records.add(OffsetRecords.offset(groupId, offset.partition(), offset.committed()));
+              if (keyBytes[0] <= maxKeyBytes) {
+                CoordinatorRecord record =
+                    OffsetRecords.offset(groupId, offset.partition(), offset.committed());
+                keyBytes[0] += record.key().length;
+                records.add(record);
+              }
               return ErrorCode.NONE;
             });
+    if (keyBytes[0] > maxKeyBytes) {
+      checked.replaceAll(
+          error -> error == ErrorCode.NONE ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE : error);
+      records.clear();
+    }
     if (records.isEmpty()) {
       out.answer(answer, checked);
       return;

@@ -21,12 +21,15 @@ import io.castellan.server.kafka.quota.QuotaRules;
 import io.castellan.server.net.SlowTasks;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +63,8 @@ public final class AlterClientQuotasHandler
   @Override
   public void handle(
       RequestContext context, Request request, Answer<AlterClientQuotas.Response> answer) {
-    List<Request.EntryData> entries = request.entries();
+    List<Request.EntryData> entries = merged(request.entries());
+    AdminError tooMany = ChangeBudget.checkResources(entries.size());
     Outcomes<EntryData> outcomes =
         new Outcomes<>(entries.size(), all -> answer.send(new AlterClientQuotas.Response(0, all)));
     boolean allowed = context.mayInCluster(Operation.ALTER_CONFIGS);
@@ -72,12 +76,41 @@ public final class AlterClientQuotasHandler
         done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
         continue;
       }
+      if (tooMany != null) {
+        done.accept(tooMany);
+        continue;
+      }
       try {
         alter(entry, request.validateOnly(), done);
       } catch (RefusedException e) {
         done.accept(e.error());
       }
     }
+  }
+
+  /** Each entity once, with its operations in order: concurrent changes of one would collide. */
+  private static List<Request.EntryData> merged(List<Request.EntryData> entries) {
+    Map<String, Request.EntryData> byEntity = new LinkedHashMap<>();
+    for (Request.EntryData entry : entries) {
+      String key =
+          entry.entity().stream()
+              .map(AlterClientQuotasHandler::key)
+              .sorted()
+              .collect(Collectors.joining());
+      byEntity
+          .computeIfAbsent(key, absent -> new Request.EntryData(entry.entity(), new ArrayList<>()))
+          .ops()
+          .addAll(entry.ops());
+    }
+    return List.copyOf(byEntity.values());
+  }
+
+  private static String key(Request.EntityData part) {
+    String name = part.entityName();
+    return part.entityType().length()
+        + ":"
+        + part.entityType()
+        + (name == null ? "-" : name.length() + ":" + name);
   }
 
   private static EntryData answered(Request.EntryData entry, AdminError error) {

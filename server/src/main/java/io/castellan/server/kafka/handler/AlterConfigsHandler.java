@@ -8,11 +8,13 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.controller.ClusterMember;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Replaces all settings of topics: what is not named has its default again (KIP-133; deprecated,
@@ -54,16 +56,12 @@ public final class AlterConfigsHandler
     List<AlterConfigs.Request.Resource> resources = request.resources();
     Outcomes<ResourceResponse> outcomes =
         new Outcomes<>(resources.size(), all -> answer.send(new AlterConfigs.Response(0, all)));
+    Repeats<?> named =
+        Repeats.of(resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       AlterConfigs.Request.Resource resource = resources.get(i);
-      alteration.alter(
-          context,
-          resource.resourceType(),
-          resource.resourceName(),
-          resource.configs().stream().map(AlterConfigs.Request.AlterableConfig::name).toList(),
-          request.validateOnly(),
-          before -> replaced(resource),
+      Consumer<AdminError> done =
           error ->
               outcomes.set(
                   slot,
@@ -71,7 +69,20 @@ public final class AlterConfigsHandler
                       error.code().code(),
                       error.message(),
                       resource.resourceType(),
-                      resource.resourceName())));
+                      resource.resourceName()));
+      AdminError refusal = ChangeBudget.checkConfigResource(named, i);
+      if (refusal != null) {
+        done.accept(refusal);
+        continue;
+      }
+      alteration.alter(
+          context,
+          resource.resourceType(),
+          resource.resourceName(),
+          resource.configs().stream().map(AlterConfigs.Request.AlterableConfig::name).toList(),
+          request.validateOnly(),
+          before -> replaced(resource),
+          done);
     }
   }
 

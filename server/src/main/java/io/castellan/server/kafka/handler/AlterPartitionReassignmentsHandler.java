@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignablePartitionResponse;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignableTopicResponse;
 import io.castellan.server.kafka.Answer;
@@ -58,6 +59,13 @@ public final class AlterPartitionReassignmentsHandler
       answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
+    List<ReassignableTopic> merged =
+        MergedPartitions.lastWins(
+            request.topics(),
+            ReassignableTopic::name,
+            ReassignableTopic::partitions,
+            ReassignablePartition::partitionIndex,
+            ReassignableTopic::new);
     member.askController(
         desk -> {
           if (desk == null) {
@@ -66,7 +74,7 @@ public final class AlterPartitionReassignmentsHandler
           }
           List<TopicPartition> begun = new ArrayList<>();
           List<ReassignableTopicResponse> topics =
-              request.topics().stream().map(topic -> topic(desk, request, topic, begun)).toList();
+              merged.stream().map(topic -> topic(desk, request, topic, begun)).toList();
           desk.whenSettled(
               begun,
               () ->
@@ -93,7 +101,7 @@ public final class AlterPartitionReassignmentsHandler
   private static ReassignableTopicResponse topic(
       ControllerDesk desk,
       AlterPartitionReassignments.Request request,
-      AlterPartitionReassignments.Request.ReassignableTopic topic,
+      ReassignableTopic topic,
       List<TopicPartition> begun) {
     List<ReassignablePartitionResponse> partitions = new ArrayList<>();
     for (ReassignablePartition partition : topic.partitions()) {

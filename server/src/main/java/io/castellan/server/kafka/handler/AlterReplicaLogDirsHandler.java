@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterRep
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.partition.LogMover;
@@ -61,20 +62,30 @@ public final class AlterReplicaLogDirsHandler
       AlterReplicaLogDirs.Request request,
       Answer<AlterReplicaLogDirs.Response> answer) {
     boolean allowed = context.mayInCluster(Operation.ALTER);
-    Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
+    Map<TopicPartition, String> targets = new LinkedHashMap<>(); // the last directory named wins
     for (AlterReplicaLogDir directory : request.dirs()) {
       for (AlterReplicaLogDirTopic topic : directory.topics()) {
-        List<AlterReplicaLogDirPartitionResult> results =
-            topics.computeIfAbsent(topic.name(), name -> new ArrayList<>());
         for (int partition : topic.partitions()) {
-          ErrorCode error =
-              allowed
-                  ? move(topic.name(), partition, directory.path())
-                  : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-          results.add(new AlterReplicaLogDirPartitionResult(partition, error.code()));
+          targets.put(new TopicPartition(topic.name(), partition), directory.path());
         }
       }
     }
+    Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
+    String excess = RequestLimits.get().checkChanges(targets.size());
+    if (excess != null) {
+      answer.reject(excess);
+      return;
+    }
+    targets.forEach(
+        (partition, path) -> {
+          ErrorCode error =
+              allowed
+                  ? move(partition.topic(), partition.partition(), path)
+                  : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+          topics
+              .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+              .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));
+        });
     List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
     topics.forEach((name, each) -> results.add(new AlterReplicaLogDirTopicResult(name, each)));
     answer.send(new AlterReplicaLogDirs.Response(0, results));

@@ -19,10 +19,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +62,9 @@ public final class AlterUserScramCredentialsHandler
       RequestContext context,
       AlterUserScramCredentials.Request request,
       Answer<AlterUserScramCredentials.Response> answer) {
-    List<String> users = new ArrayList<>(users(request));
+    Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
+    List<String> users = new ArrayList<>(byUser.keySet());
+    AdminError tooMany = ChangeBudget.checkResources(users.size());
     Outcomes<Result> outcomes =
         new Outcomes<>(
             users.size(), all -> answer.send(new AlterUserScramCredentials.Response(0, all)));
@@ -74,9 +77,11 @@ public final class AlterUserScramCredentialsHandler
         done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
       } else if (!context.mayInCluster(Operation.ALTER)) {
         done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+      } else if (tooMany != null) {
+        done.accept(tooMany);
       } else {
         try {
-          alter(user, changes(user, request), done);
+          alter(user, changes(user, Objects.requireNonNull(byUser.get(user))), done);
         } catch (RefusedException e) {
           done.accept(e.error());
         }
@@ -84,11 +89,19 @@ public final class AlterUserScramCredentialsHandler
     }
   }
 
-  private static Set<String> users(AlterUserScramCredentials.Request request) {
-    Set<String> users = new TreeSet<>();
-    request.deletions().forEach(deletion -> users.add(deletion.name()));
-    request.upsertions().forEach(upsertion -> users.add(upsertion.name()));
-    return users;
+  /** The part of the request that concerns each user, by name. */
+  private static Map<String, AlterUserScramCredentials.Request> byUser(
+      AlterUserScramCredentials.Request request) {
+    Map<String, AlterUserScramCredentials.Request> parts = new TreeMap<>();
+    Function<String, AlterUserScramCredentials.Request> empty =
+        user -> new AlterUserScramCredentials.Request(new ArrayList<>(), new ArrayList<>());
+    request
+        .deletions()
+        .forEach(one -> parts.computeIfAbsent(one.name(), empty).deletions().add(one));
+    request
+        .upsertions()
+        .forEach(one -> parts.computeIfAbsent(one.name(), empty).upsertions().add(one));
+    return parts;
   }
 
   /** New values by key; null deletes. */
@@ -100,28 +113,23 @@ public final class AlterUserScramCredentialsHandler
     Map<String, @Nullable String> changes = new TreeMap<>();
     Set<ScramHash> seen = new HashSet<>();
     for (ScramCredentialDeletion deletion : request.deletions()) {
-      if (deletion.name().equals(user)) {
-        changes.put(hash(deletion.mechanism(), seen).mechanism(), null);
-      }
+      changes.put(hash(deletion.mechanism(), seen).mechanism(), null);
     }
     for (ScramCredentialUpsertion upsertion : request.upsertions()) {
-      if (upsertion.name().equals(user)) {
-        ScramHash hash = hash(upsertion.mechanism(), seen);
-        if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
-          throw new RefusedException(
-              ErrorCode.UNACCEPTABLE_CREDENTIAL,
-              upsertion.iterations() < MIN_ITERATIONS
-                  ? "Too few iterations"
-                  : "Too many iterations");
-        }
-        changes.put(
-            hash.mechanism(),
-            hash.credential(
-                    upsertion.salt().toByteArray(),
-                    upsertion.saltedPassword().toByteArray(),
-                    upsertion.iterations())
-                .text());
+
+      ScramHash hash = hash(upsertion.mechanism(), seen);
+      if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
+        throw new RefusedException(
+            ErrorCode.UNACCEPTABLE_CREDENTIAL,
+            upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
       }
+      changes.put(
+          hash.mechanism(),
+          hash.credential(
+                  upsertion.salt().toByteArray(),
+                  upsertion.saltedPassword().toByteArray(),
+                  upsertion.iterations())
+              .text());
     }
     return changes;
   }

@@ -67,11 +67,13 @@ public final class ConsumerGroupDescribeHandler
       RequestContext context,
       ConsumerGroupDescribe.Request request,
       Answer<ConsumerGroupDescribe.Response> answer) {
-    List<String> groupIds = MentionedGroups.once(request.groupIds());
+    Repeats<String> named = Repeats.of(request.groupIds());
+    List<String> groupIds = named.distinct();
     Outcomes<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
         new Outcomes<>(
             groupIds.size(),
-            described -> answer.send(new ConsumerGroupDescribe.Response(0, described)));
+            described ->
+                answer.send(new ConsumerGroupDescribe.Response(0, named.expand(described))));
     for (int i = 0; i < groupIds.size(); i++) {
       int place = i;
       String groupId = groupIds.get(i);

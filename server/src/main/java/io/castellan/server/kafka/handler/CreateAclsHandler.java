@@ -16,9 +16,10 @@ import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.controller.AclStore;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * CreateAcls: adds access rules, all that a request has for one resource in one write. Versions 0
@@ -60,7 +61,11 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
     Outcomes<AclCreationResult> outcomes =
         new Outcomes<>(creations.size(), all -> answer.send(new CreateAcls.Response(0, all)));
     boolean allowed = context.mayInCluster(Operation.ALTER);
-    Map<ResourcePattern, Addition> additions = new LinkedHashMap<>();
+    Map<ResourcePattern, Addition> additions =
+        new TreeMap<>(
+            Comparator.comparing(ResourcePattern::name)
+                .thenComparing(ResourcePattern::type)
+                .thenComparing(ResourcePattern::prefixed));
     for (int i = 0; i < creations.size(); i++) {
       try {
         if (!allowed) {
@@ -80,6 +85,14 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
       } catch (RefusedException e) {
         outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
       }
+    }
+    AdminError tooMany = ChangeBudget.checkResources(additions.size());
+    if (tooMany != null) {
+      AclCreationResult refused = new AclCreationResult(tooMany.code().code(), tooMany.message());
+      additions
+          .values()
+          .forEach(addition -> addition.slots.forEach(slot -> outcomes.set(slot, refused)));
+      return;
     }
     additions.forEach(
         (pattern, addition) ->

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.NewPartitions;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.controller.ClusterMember;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -72,6 +73,7 @@ public final class CreatePartitionsHandler
     Outcomes<TopicResult> outcomes =
         new Outcomes<>(
             distinct.size(), results -> answer.send(new CreatePartitions.Response(0, results)));
+    ChangeBudget budget = new ChangeBudget();
     int slot = 0;
     for (CreatePartitions.Request.Topic topic : distinct.values()) {
       int mine = slot++;
@@ -86,7 +88,7 @@ public final class CreatePartitionsHandler
       } else if (!context.mayWithTopic(Operation.ALTER, topic.name())) {
         done.accept(new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
       } else {
-        add(topic, request, image, context, done);
+        add(topic, request, image, context, budget, done);
       }
     }
   }
@@ -96,9 +98,14 @@ public final class CreatePartitionsHandler
       CreatePartitions.Request request,
       ClusterImage image,
       RequestContext context,
+      ChangeBudget budget,
       Consumer<AdminError> done) {
     SortedMap<Integer, List<Integer>> added;
     try {
+      TopicImage existing = image.topic(topic.name());
+      if (existing != null) {
+        budget.addPartitions((long) topic.count() - existing.partitions().size());
+      }
       List<Assignment> assignments = topic.assignments();
       added =
           NewPartitions.of(

@@ -18,7 +18,6 @@ import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.NewPartitions;
 import io.castellan.server.kafka.admin.NewTopic;
 import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.admin.ReplicaPlacement;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
@@ -74,6 +73,12 @@ public final class CreateTopicsHandler
   @Override
   public void handle(
       RequestContext context, CreateTopics.Request request, Answer<CreateTopics.Response> answer) {
+    BulkWork.run(
+        request.topics().size(), context, answer, () -> createAll(context, request, answer));
+  }
+
+  private void createAll(
+      RequestContext context, CreateTopics.Request request, Answer<CreateTopics.Response> answer) {
     Map<String, Integer> occurrences = new HashMap<>();
     request.topics().forEach(topic -> occurrences.merge(topic.name(), 1, Integer::sum));
     List<CreateTopics.Request.CreatableTopic> distinct = new ArrayList<>();
@@ -83,7 +88,8 @@ public final class CreateTopicsHandler
         distinct.add(topic);
       }
     }
-    int partitions = 0;
+    AdminError tooMany = ChangeBudget.checkResources(distinct.size());
+    ChangeBudget budget = new ChangeBudget();
     ClusterImage image = member.image();
     Outcomes<CreatableTopicResult> outcomes =
         new Outcomes<>(
@@ -91,16 +97,20 @@ public final class CreateTopicsHandler
     for (int i = 0; i < distinct.size(); i++) {
       CreateTopics.Request.CreatableTopic topic = distinct.get(i);
       int slot = i;
-      AdminError refusal = refusal(context, topic, occurrences.getOrDefault(topic.name(), 1));
+      AdminError refusal =
+          tooMany != null
+              ? tooMany
+              : refusal(context, topic, occurrences.getOrDefault(topic.name(), 1));
       if (refusal != null) {
         outcomes.set(slot, failed(topic.name(), refusal));
         continue;
       }
       try {
-        ReplicaPlacement.checkCount(partitions); // of all the topics that the request brings
+        if (image.topic(topic.name()) == null) {
+          budget.addPartitions(partitionCount(topic));
+        }
         NewTopic planned = NewTopic.of(wish(topic), image, config);
-        partitions += planned.replicas().size();
-        ReplicaPlacement.checkCount(partitions);
+
         if (!request.validateOnly()) {
           MutationQuota.charge(context, planned.replicas().size(), FIRST_STRICT);
         }
@@ -129,6 +139,15 @@ public final class CreateTopicsHandler
       return new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
     }
     return null;
+  }
+
+  private int partitionCount(CreateTopics.Request.CreatableTopic topic) {
+    if (!topic.assignments().isEmpty()) {
+      return topic.assignments().size();
+    }
+    return topic.numPartitions() == NewTopic.DEFAULT
+        ? config.topicCreation().partitionCount()
+        : topic.numPartitions();
   }
 
   private static NewTopic.Wish wish(CreateTopics.Request.CreatableTopic topic) {

@@ -13,12 +13,13 @@ import io.castellan.server.kafka.acl.AccessRule;
 import io.castellan.server.kafka.acl.AclFilter;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourcePattern;
+import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.controller.AclStore;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
+import java.util.Map;
 
 /**
  * DeleteAcls: deletes the access rules that filters ask about, and tells which they were. Versions
@@ -26,6 +27,12 @@ import java.util.function.Consumer;
  */
 public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, DeleteAcls.Response> {
   private final AclStore store;
+
+  /** A filter and its index in the request. */
+  private record Slot(int index, AclFilter filter) {}
+
+  /** A rule that was deleted, and the index of the first filter that matches it. */
+  private record Deleted(int index, MatchingAcl acl) {}
 
   /** Changes the rules in this store. */
   public DeleteAclsHandler(AclStore store) {
@@ -54,9 +61,10 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
     Outcomes<FilterResult> outcomes =
         new Outcomes<>(filters.size(), all -> answer.send(new DeleteAcls.Response(0, all)));
     boolean allowed = context.mayInCluster(Operation.ALTER);
-    for (int i = 0; i < filters.size(); i++) {
-      int slot = i;
-      AclFilter filter = filter(filters.get(i));
+    AdminError tooMany = ChangeBudget.checkResources(filters.size());
+    List<Slot> accepted = new ArrayList<>();
+    for (int slot = 0; slot < filters.size(); slot++) {
+      AclFilter filter = filter(filters.get(slot));
       if (!allowed) {
         outcomes.set(
             slot, refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
@@ -65,10 +73,13 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
       } else if (!filter.isUnderstood()) {
         outcomes.set(
             slot, refused(ErrorCode.INVALID_REQUEST, "The filter has elements that are unknown."));
+      } else if (tooMany != null) {
+        outcomes.set(slot, new FilterResult(tooMany.code().code(), tooMany.message(), List.of()));
       } else {
-        delete(filter, result -> outcomes.set(slot, result));
+        accepted.add(new Slot(slot, filter));
       }
     }
+    BulkWork.run(accepted.size(), context, answer, () -> delete(accepted, outcomes));
   }
 
   private static AclFilter filter(Filter filter) {
@@ -82,48 +93,70 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
         filter.permissionType());
   }
 
-  private void delete(AclFilter filter, Consumer<FilterResult> done) {
+  /** Changes each resource once, however many filters match it. */
+  private void delete(List<Slot> filters, Outcomes<FilterResult> results) {
     List<ResourcePattern> patterns =
-        store.table().rules().keySet().stream().filter(filter::matches).toList();
-    Outcomes<List<MatchingAcl>> outcomes =
-        new Outcomes<>(
-            patterns.size(),
-            all ->
-                done.accept(
-                    new FilterResult(
-                        ErrorCode.NONE.code(), null, all.stream().flatMap(List::stream).toList())));
+        store.table().rules().keySet().stream()
+            .filter(pattern -> filters.stream().anyMatch(slot -> slot.filter.matches(pattern)))
+            .toList();
+    Outcomes<List<Deleted>> outcomes =
+        new Outcomes<>(patterns.size(), all -> report(filters, all, results));
     for (int i = 0; i < patterns.size(); i++) {
-      int slot = i;
+      int part = i;
       ResourcePattern pattern = patterns.get(i);
-      Set<AccessRule> deleted = new LinkedHashSet<>();
+      Map<AccessRule, Integer> deleted = new LinkedHashMap<>();
       store.change(
           pattern,
           list -> {
             deleted.clear();
-            list.stream().filter(filter::matches).forEach(deleted::add);
-            list.removeAll(deleted);
+            List<Slot> ofPattern =
+                filters.stream().filter(slot -> slot.filter.matches(pattern)).toList();
+            for (AccessRule rule : list) {
+              ofPattern.stream()
+                  .filter(slot -> slot.filter.matches(rule))
+                  .findFirst()
+                  .ifPresent(slot -> deleted.put(rule, slot.index));
+            }
+            list.removeAll(deleted.keySet());
             return list;
           },
-          error -> outcomes.set(slot, matching(pattern, deleted, error)));
+          error -> outcomes.set(part, matching(pattern, deleted, error)));
     }
   }
 
-  private static List<MatchingAcl> matching(
-      ResourcePattern pattern, Set<AccessRule> rules, ErrorCode error) {
-    List<MatchingAcl> matching = new ArrayList<>();
-    for (AccessRule rule : rules) {
-      matching.add(
-          new MatchingAcl(
-              error.code(),
-              null,
-              pattern.type().code(),
-              pattern.name(),
-              pattern.patternCode(),
-              rule.principal(),
-              rule.host(),
-              rule.operation().code(),
-              rule.permissionCode()));
+  private static void report(
+      List<Slot> filters, List<List<Deleted>> deleted, Outcomes<FilterResult> results) {
+    Map<Integer, List<MatchingAcl>> byFilter = new HashMap<>();
+    deleted.stream()
+        .flatMap(List::stream)
+        .forEach(
+            one -> byFilter.computeIfAbsent(one.index, absent -> new ArrayList<>()).add(one.acl));
+    for (Slot slot : filters) {
+      results.set(
+          slot.index,
+          new FilterResult(
+              ErrorCode.NONE.code(), null, byFilter.getOrDefault(slot.index, List.of())));
     }
+  }
+
+  private static List<Deleted> matching(
+      ResourcePattern pattern, Map<AccessRule, Integer> rules, ErrorCode error) {
+    List<Deleted> matching = new ArrayList<>();
+    rules.forEach(
+        (rule, index) ->
+            matching.add(
+                new Deleted(
+                    index,
+                    new MatchingAcl(
+                        error.code(),
+                        null,
+                        pattern.type().code(),
+                        pattern.name(),
+                        pattern.patternCode(),
+                        rule.principal(),
+                        rule.host(),
+                        rule.operation().code(),
+                        rule.permissionCode()))));
     return matching;
   }
 

@@ -52,6 +52,20 @@ public final class DeleteRecordsHandler
       RequestContext context,
       DeleteRecords.Request request,
       Answer<DeleteRecords.Response> answer) {
+    List<DeleteRecords.Request.Topic> topics =
+        MergedPartitions.lastWins(
+            request.topics(),
+            DeleteRecords.Request.Topic::name,
+            DeleteRecords.Request.Topic::partitions,
+            DeleteRecords.Request.Partition::partitionIndex,
+            DeleteRecords.Request.Topic::new);
+    deleteAll(context, new DeleteRecords.Request(topics, request.timeoutMs()), answer);
+  }
+
+  private void deleteAll(
+      RequestContext context,
+      DeleteRecords.Request request,
+      Answer<DeleteRecords.Response> answer) {
     int topics = request.topics().size();
     DeleteRecords.Response.PartitionResult[][] results =
         new DeleteRecords.Response.PartitionResult[topics][];

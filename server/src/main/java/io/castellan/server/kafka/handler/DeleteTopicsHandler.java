@@ -66,10 +66,16 @@ public final class DeleteTopicsHandler
   @Override
   public void handle(
       RequestContext context, DeleteTopics.Request request, Answer<DeleteTopics.Response> answer) {
-    List<DeleteTopics.Request.DeleteTopicState> wanted = wanted(context, request);
+    Repeats<DeleteTopics.Request.DeleteTopicState> named =
+        Repeats.of(
+            wanted(context, request),
+            topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
+    List<DeleteTopics.Request.DeleteTopicState> wanted = named.distinct();
     ClusterImage image = member.image();
     Outcomes<DeletableTopicResult> outcomes =
-        new Outcomes<>(wanted.size(), topics -> answer.send(new DeleteTopics.Response(0, topics)));
+        new Outcomes<>(
+            wanted.size(),
+            topics -> answer.send(new DeleteTopics.Response(0, named.expand(topics))));
     for (int i = 0; i < wanted.size(); i++) {
       int slot = i;
       delete(

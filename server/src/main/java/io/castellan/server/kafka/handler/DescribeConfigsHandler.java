@@ -20,10 +20,13 @@ import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.logging.LogLevels;
-import io.castellan.server.net.SlowTasks;
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Describes the settings of topics and of this broker: value, source, type, and what else would
@@ -34,8 +37,8 @@ import java.util.Map;
  */
 public final class DescribeConfigsHandler
     implements Handler<DescribeConfigs.Request, DescribeConfigs.Response> {
-  /** From so many resources on, describing them would hold up the other clients' connections. */
-  private static final int MANY = 100;
+  /** How many descriptions one request keeps for other resources that have the same config. */
+  private static final int MAX_CACHED = 256;
 
   private final ClusterMember member;
   private final BrokerConfig config;
@@ -69,39 +72,67 @@ public final class DescribeConfigsHandler
       RequestContext context,
       DescribeConfigs.Request request,
       Answer<DescribeConfigs.Response> answer) {
-    if (request.resources().size() < MANY) {
-      answer.send(described(context, request));
-    } else {
-      SlowTasks.executor().execute(() -> answer.send(described(context, request)));
-    }
+    BulkWork.run(
+        request.resources().size(),
+        context,
+        answer,
+        () -> answer.send(new DescribeConfigs.Response(0, new Results(context, request))));
   }
 
-  private DescribeConfigs.Response described(
-      RequestContext context, DescribeConfigs.Request request) {
-    BrokerLayers layers = ConfigResources.layers(member, config);
-    List<Result> results = new ArrayList<>(request.resources().size());
-    for (DescribeConfigs.Request.Resource resource : request.resources()) {
+  /** Everything that the description of a resource depends on, besides the broker's config. */
+  private record Source(byte type, boolean named, Map<String, String> config) {}
+
+  /**
+   * Computes each result when the encoder asks for it. A result is hundreds of times as large as
+   * its resource's name, so only one exists at a time, and the response limit ends the work.
+   */
+  private final class Results extends AbstractList<Result> {
+    private final RequestContext context;
+    private final DescribeConfigs.Request request;
+    private final BrokerLayers layers = ConfigResources.layers(member, config);
+    private final Map<Source, List<ConfigDescription>> cache = new HashMap<>();
+
+    Results(RequestContext context, DescribeConfigs.Request request) {
+      this.context = context;
+      this.request = request;
+    }
+
+    @Override
+    public int size() {
+      return request.resources().size();
+    }
+
+    @Override
+    public Result get(int index) {
+      DescribeConfigs.Request.Resource resource = request.resources().get(index);
       try {
         ConfigAccess.check(
             context, Operation.DESCRIBE_CONFIGS, resource.resourceType(), resource.resourceName());
-        results.add(described(resource, layers, request, context.version()));
+        Source source = source(resource);
+        List<ConfigDescription> descriptions = cache.get(source);
+        if (descriptions == null) {
+          descriptions = descriptions(source, layers);
+          if (cache.size() < MAX_CACHED) {
+            cache.put(source, descriptions);
+          }
+        }
+        return described(resource, descriptions, request, context.version());
       } catch (RefusedException e) {
-        results.add(failed(resource, e.error()));
+        return failed(resource, e.error());
       }
     }
-    return new DescribeConfigs.Response(0, results);
   }
 
-  private Result described(
+  private static Result described(
       DescribeConfigs.Request.Resource resource,
-      BrokerLayers layers,
+      List<ConfigDescription> descriptions,
       DescribeConfigs.Request request,
-      short version)
-      throws RefusedException {
+      short version) {
+    List<String> named = resource.configurationKeys();
+    Set<String> keys = named == null ? Set.of() : new HashSet<>(named);
     List<ResourceResult> configs = new ArrayList<>();
-    for (ConfigDescription description : descriptions(resource, layers)) {
-      List<String> keys = resource.configurationKeys();
-      if (keys == null || keys.isEmpty() || keys.contains(description.name())) {
+    for (ConfigDescription description : descriptions) {
+      if (keys.isEmpty() || keys.contains(description.name())) {
         configs.add(config(description, request, version));
       }
     }
@@ -109,41 +140,52 @@ public final class DescribeConfigsHandler
         ErrorCode.NONE.code(), "", resource.resourceType(), resource.resourceName(), configs);
   }
 
-  private List<ConfigDescription> descriptions(
-      DescribeConfigs.Request.Resource resource, BrokerLayers layers) throws RefusedException {
+  private Source source(DescribeConfigs.Request.Resource resource) throws RefusedException {
     String name = resource.resourceName();
-    if (resource.resourceType() == ConfigResources.TOPIC) {
-      TopicNames.checkForm(name);
-      if (member.image().topic(name) == null) {
-        throw new RefusedException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
-      }
-      try {
-        return ConfigDescription.ofTopic(member.image().topicConfig(name), layers);
-      } catch (ConfigException e) {
-        // Somebody wrote it past the brokers; naming it is more use than hiding the rest.
-        throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
-      }
+    Map<String, String> own =
+        switch (resource.resourceType()) {
+          case ConfigResources.TOPIC -> {
+            TopicNames.checkForm(name);
+            if (member.image().topic(name) == null) {
+              throw new RefusedException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
+            }
+            yield member.image().topicConfig(name);
+          }
+          case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER -> {
+            if (name.isEmpty() && resource.resourceType() == ConfigResources.BROKER_LOGGER) {
+              throw new RefusedException(ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
+            }
+            ConfigResources.checkBroker(name, member.brokerId());
+            yield Map.of();
+          }
+          case ConfigResources.CLIENT_METRICS ->
+              own(resource, "Client metrics subscription name must not be empty");
+          case ConfigResources.GROUP -> own(resource, "Group name must not be empty");
+          default -> throw ConfigResources.unsupported(resource.resourceType());
+        };
+    return new Source(resource.resourceType(), !name.isEmpty(), own);
+  }
+
+  private List<ConfigDescription> descriptions(Source source, BrokerLayers layers)
+      throws RefusedException {
+    try {
+      return switch (source.type) {
+        case ConfigResources.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
+        case ConfigResources.BROKER ->
+            source.named
+                ? ConfigDescription.ofBroker(ConfigResources.shown(member, layers))
+                : ConfigDescription.ofBrokerDefaults(ConfigResources.shown(member, layers));
+        case ConfigResources.BROKER_LOGGER -> ConfigDescription.ofLoggers(LogLevels.all());
+        case ConfigResources.CLIENT_METRICS ->
+            ConfigDescription.ofClientMetrics(source.config, layers);
+        case ConfigResources.GROUP -> ConfigDescription.ofGroup(source.config, layers);
+        default -> throw ConfigResources.unsupported(source.type);
+      };
+    } catch (ConfigException e) {
+      // It was written to ZooKeeper directly; naming the bad value is more use than hiding the
+      // rest.
+      throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
-    if (resource.resourceType() == ConfigResources.BROKER) {
-      ConfigResources.checkBroker(name, member.brokerId());
-      return name.isEmpty()
-          ? ConfigDescription.ofBrokerDefaults(ConfigResources.shown(member, layers))
-          : ConfigDescription.ofBroker(ConfigResources.shown(member, layers));
-    }
-    return switch (resource.resourceType()) {
-      case ConfigResources.BROKER_LOGGER -> loggers(name);
-      case ConfigResources.CLIENT_METRICS ->
-          ConfigDescription.ofClientMetrics(
-              own(resource, "Client metrics subscription name must not be empty"), layers);
-      case ConfigResources.GROUP -> {
-        try {
-          yield ConfigDescription.ofGroup(own(resource, "Group name must not be empty"), layers);
-        } catch (ConfigException e) {
-          throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
-        }
-      }
-      default -> throw ConfigResources.unsupported(resource.resourceType());
-    };
   }
 
   private Map<String, String> own(DescribeConfigs.Request.Resource resource, String ifUnnamed)
@@ -156,14 +198,6 @@ public final class DescribeConfigsHandler
         .entityConfigs()
         .getOrDefault(
             ConfigResources.path(resource.resourceType(), resource.resourceName()), Map.of());
-  }
-
-  private List<ConfigDescription> loggers(String name) throws RefusedException {
-    if (name.isEmpty()) {
-      throw new RefusedException(ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
-    }
-    ConfigResources.checkBroker(name, member.brokerId());
-    return ConfigDescription.ofLoggers(LogLevels.all());
   }
 
   private static ResourceResult config(

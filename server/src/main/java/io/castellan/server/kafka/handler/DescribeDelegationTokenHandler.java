@@ -13,7 +13,11 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.delegation.DelegationToken;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,23 +54,30 @@ public final class DescribeDelegationTokenHandler
       DescribeDelegationToken.Request request,
       Answer<DescribeDelegationToken.Response> answer) {
     ErrorCode objection = desk.objection(context, false);
+    Predicate<DelegationToken> askedFor = askedFor(request.owners());
     List<DescribedDelegationToken> found =
         objection != ErrorCode.NONE
             ? List.of()
             : desk.all().stream()
-                .filter(token -> isAskedFor(token, request.owners()))
+                .filter(askedFor)
                 .filter(token -> isVisible(token, context))
                 .map(token -> described(token, context))
                 .toList();
     answer.send(new DescribeDelegationToken.Response(objection.code(), found, 0));
   }
 
-  private static boolean isAskedFor(
-      DelegationToken token, @Nullable List<DescribeDelegationToken.Request.Owner> owners) {
-    return owners == null
-        || owners.stream()
-            .anyMatch(
-                owner -> token.isOf(new Principal(owner.principalType(), owner.principalName())));
+  private static Predicate<DelegationToken> askedFor(
+      @Nullable List<DescribeDelegationToken.Request.Owner> owners) {
+    if (owners == null) {
+      return token -> true;
+    }
+    Set<Principal> principals =
+        new TreeSet<>(Comparator.comparing(Principal::type).thenComparing(Principal::name));
+    owners.forEach(
+        owner -> principals.add(new Principal(owner.principalType(), owner.principalName())));
+    return token ->
+        principals.contains(token.owner())
+            || token.renewers().stream().anyMatch(principals::contains);
   }
 
   private static boolean isVisible(DelegationToken token, RequestContext context) {

@@ -15,10 +15,7 @@ import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.GroupSnapshot;
 import io.castellan.server.kafka.group.classic.GroupState;
 import io.castellan.server.kafka.shard.KeyedShards;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,26 +56,19 @@ public final class DescribeGroupsHandler
       RequestContext context,
       DescribeGroups.Request request,
       Answer<DescribeGroups.Response> answer) {
-    List<String> ids = MentionedGroups.once(request.groups());
+    Repeats<String> named = Repeats.of(request.groups());
+    List<String> ids = named.distinct();
     int count = ids.size();
-    if (count == 0) {
-      answer.send(new DescribeGroups.Response(0, List.of()));
-      return;
-    }
     boolean tellsNotFound = context.version() >= NOT_FOUND_SINCE;
-    AtomicReferenceArray<DescribeGroups.Response.DescribedGroup> found =
-        new AtomicReferenceArray<>(count);
-    AtomicInteger left = new AtomicInteger(count);
+    Outcomes<DescribeGroups.Response.DescribedGroup> outcomes =
+        new Outcomes<>(
+            count, all -> answer.send(new DescribeGroups.Response(0, named.expand(all))));
     for (int i = 0; i < count; i++) {
       int place = i;
       String groupId = ids.get(i);
       if (!context.mayWithGroup(Operation.DESCRIBE, groupId)) {
-        finish(
-            without(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null, "", NOT_ASKED),
-            place,
-            found,
-            left,
-            answer);
+        outcomes.set(
+            place, without(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null, "", NOT_ASKED));
         continue;
       }
       int operations =
@@ -89,26 +79,9 @@ public final class DescribeGroupsHandler
           groupId,
           (shard, nowMs, out) ->
               out.answer(
-                  group -> finish(group, place, found, left, answer),
+                  group -> outcomes.set(place, group),
                   describe(groupId, shard.group(groupId), tellsNotFound, operations)),
-          error ->
-              finish(without(groupId, error, null, "", NOT_ASKED), place, found, left, answer));
-    }
-  }
-
-  private static void finish(
-      DescribeGroups.Response.DescribedGroup group,
-      int place,
-      AtomicReferenceArray<DescribeGroups.Response.DescribedGroup> found,
-      AtomicInteger left,
-      Answer<DescribeGroups.Response> answer) {
-    found.set(place, group);
-    if (left.decrementAndGet() == 0) {
-      List<DescribeGroups.Response.DescribedGroup> all = new ArrayList<>();
-      for (int i = 0; i < found.length(); i++) {
-        all.add(found.get(i));
-      }
-      answer.send(new DescribeGroups.Response(0, all));
+          error -> outcomes.set(place, without(groupId, error, null, "", NOT_ASKED)));
     }
   }
 

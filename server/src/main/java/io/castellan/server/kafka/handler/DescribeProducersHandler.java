@@ -7,11 +7,14 @@ import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionR
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.log.ActiveProducer;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Lists the producers that partitions remember, with their open transactions (KIP-664): what {@code
@@ -51,19 +54,27 @@ public final class DescribeProducersHandler
       RequestContext context,
       DescribeProducers.Request request,
       Answer<DescribeProducers.Response> answer) {
-    int count = request.topics().stream().mapToInt(topic -> topic.partitionIndexes().size()).sum();
+    List<TopicPartition> all = new ArrayList<>();
+    request
+        .topics()
+        .forEach(
+            topic ->
+                topic
+                    .partitionIndexes()
+                    .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
+    Repeats<TopicPartition> named = Repeats.of(all);
     Outcomes<PartitionResponse> outcomes =
-        new Outcomes<>(count, all -> answer.send(response(request, all)));
+        new Outcomes<>(
+            named.distinct().size(), found -> answer.send(response(request, named.expand(found))));
+    Map<String, Boolean> allowed = new HashMap<>();
     int part = 0;
-    for (DescribeProducers.Request.TopicRequest topic : request.topics()) {
-      boolean allowed = context.mayWithTopic(Operation.READ, topic.name());
-      for (int partition : topic.partitionIndexes()) {
-        if (!allowed) {
-          outcomes.set(
-              part++, answerOf(partition, ErrorCode.TOPIC_AUTHORIZATION_FAILED, List.of()));
-          continue;
-        }
-        describe(topic.name(), partition, outcomes, part++);
+    for (TopicPartition one : named.distinct()) {
+      if (allowed.computeIfAbsent(
+          one.topic(), topic -> context.mayWithTopic(Operation.READ, topic))) {
+        describe(one.topic(), one.partition(), outcomes, part++);
+      } else {
+        outcomes.set(
+            part++, answerOf(one.partition(), ErrorCode.TOPIC_AUTHORIZATION_FAILED, List.of()));
       }
     }
   }

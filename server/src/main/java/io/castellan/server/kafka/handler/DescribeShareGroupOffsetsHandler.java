@@ -78,11 +78,13 @@ public final class DescribeShareGroupOffsetsHandler
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
       Answer<DescribeShareGroupOffsets.Response> answer) {
-    List<DescribeShareGroupOffsets.Request.Group> wanted =
-        MentionedGroups.once(request.groups(), DescribeShareGroupOffsets.Request.Group::groupId);
+    Repeats<DescribeShareGroupOffsets.Request.Group> named =
+        Repeats.of(request.groups(), group -> group.topics() == null ? group.groupId() : null);
+    List<DescribeShareGroupOffsets.Request.Group> wanted = named.distinct();
     Outcomes<DescribeShareGroupOffsets.Response.Group> outcomes =
         new Outcomes<>(
-            wanted.size(), all -> answer.send(new DescribeShareGroupOffsets.Response(0, all)));
+            wanted.size(),
+            all -> answer.send(new DescribeShareGroupOffsets.Response(0, named.expand(all))));
     for (int i = 0; i < wanted.size(); i++) {
       int part = i;
       DescribeShareGroupOffsets.Request.Group group = wanted.get(i);

@@ -50,10 +50,12 @@ public final class DescribeTransactionsHandler
       RequestContext context,
       DescribeTransactions.Request request,
       Answer<DescribeTransactions.Response> answer) {
-    List<String> ids = request.transactionalIds();
+    Repeats<String> named = Repeats.of(request.transactionalIds());
+    List<String> ids = named.distinct();
     Outcomes<TransactionState> outcomes =
         new Outcomes<>(
-            ids.size(), states -> answer.send(new DescribeTransactions.Response(0, states)));
+            ids.size(),
+            states -> answer.send(new DescribeTransactions.Response(0, named.expand(states))));
     for (int i = 0; i < ids.size(); i++) {
       int place = i;
       String id = ids.get(i);

@@ -17,7 +17,9 @@ import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.shard.KeyedShards;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -69,16 +71,17 @@ public final class FindCoordinatorHandler
       RequestContext context,
       FindCoordinator.Request request,
       Answer<FindCoordinator.Response> answer) {
+    Set<String> missingTopics = new HashSet<>();
     if (context.version() >= FIRST_WITH_SEVERAL_KEYS) {
       List<Coordinator> coordinators = new ArrayList<>(request.coordinatorKeys().size());
       for (String key : request.coordinatorKeys()) {
-        coordinators.add(find(key, request.keyType(), context));
+        coordinators.add(find(key, request.keyType(), context, missingTopics));
       }
       answer.send(
           new FindCoordinator.Response(0, ErrorCode.NONE.code(), "", 0, "", 0, coordinators));
       return;
     }
-    Coordinator found = find(request.key(), request.keyType(), context);
+    Coordinator found = find(request.key(), request.keyType(), context, missingTopics);
     // Stock puts the name of the outcome into the message, even NONE.
     answer.send(
         new FindCoordinator.Response(
@@ -91,7 +94,8 @@ public final class FindCoordinatorHandler
             List.of()));
   }
 
-  private Coordinator find(String key, byte keyType, RequestContext context) {
+  private Coordinator find(
+      String key, byte keyType, RequestContext context, Set<String> missingTopics) {
     boolean isShare = keyType == SHARE && context.version() >= FIRST_WITH_SHARE_GROUPS;
     if (keyType != GROUP && keyType != TRANSACTION && !isShare) {
       return none(key, ErrorCode.INVALID_REQUEST);
@@ -112,7 +116,9 @@ public final class FindCoordinatorHandler
             : keyType == GROUP ? TopicNames.CONSUMER_OFFSETS : TopicNames.TRANSACTION_STATE;
     TopicImage topic = now.topic(name);
     if (topic == null) {
-      autoCreation.create(name);
+      if (missingTopics.add(name)) {
+        autoCreation.create(name);
+      }
       return none(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
     PartitionImage partition =

@@ -66,9 +66,16 @@ public final class IncrementalAlterConfigsHandler
     Outcomes<AlterConfigsResourceResponse> outcomes =
         new Outcomes<>(
             resources.size(), all -> answer.send(new IncrementalAlterConfigs.Response(0, all)));
+    Repeats<?> named =
+        Repeats.of(resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
+      AdminError refusal = ChangeBudget.checkConfigResource(named, i);
+      if (refusal != null) {
+        outcomes.set(slot, answered(resource, refusal));
+        continue;
+      }
       if (resource.resourceType() == ConfigResources.BROKER_LOGGER) {
         outcomes.set(slot, answered(resource, loggers(context, resource, request.validateOnly())));
         continue;

@@ -31,6 +31,9 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
   private static final int NULLABLE_PROTOCOL_SINCE = 7;
   private static final int SKIP_ASSIGNMENT_SINCE = 9;
 
+  /** A member keeps its protocols for as long as it lives. Clients offer a handful. */
+  private static final int MAX_PROTOCOLS = 256;
+
   private final KeyedShards<GroupShard> groups;
 
   /** Answers from the shards of this broker. */
@@ -61,6 +64,13 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
       JoinResult denied =
           JoinResult.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, request.memberId());
       answer.send(encode(denied, version));
+      return;
+    }
+    if (request.protocols().size() > MAX_PROTOCOLS) {
+      answer.reject(
+          "The request offers more than "
+              + MAX_PROTOCOLS
+              + " protocols. Configure fewer assignors.");
       return;
     }
     JoinRequest join = decode(context, request);

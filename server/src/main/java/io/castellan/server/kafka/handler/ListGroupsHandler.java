@@ -11,6 +11,8 @@ import io.castellan.server.kafka.group.base.Group;
 import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * ListGroups: the groups that this broker coordinates.
@@ -46,11 +48,15 @@ public final class ListGroupsHandler implements Handler<ListGroups.Request, List
       RequestContext context, ListGroups.Request request, Answer<ListGroups.Response> answer) {
     // One shard after another adds to it, each on its own lane: never two at once.
     boolean all = context.sees(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+    Set<String> states = ignoringCase(request.statesFilter());
+    Set<String> types = ignoringCase(request.typesFilter());
     List<ListGroups.Response.ListedGroup> listed = new ArrayList<>();
     groups.forEach(
         (shard, nowMs, out) -> {
           for (Group group : shard.groups()) {
-            if (isWanted(group, request) && (all || context.sees(ResourceType.GROUP, group.id()))) {
+            if (allows(states, group.stateText())
+                && allows(types, group.kind().text())
+                && (all || context.sees(ResourceType.GROUP, group.id()))) {
               listed.add(
                   new ListGroups.Response.ListedGroup(
                       group.id(), group.protocolType(), group.stateText(), group.kind().text()));
@@ -60,12 +66,13 @@ public final class ListGroupsHandler implements Handler<ListGroups.Request, List
         error -> answer.send(new ListGroups.Response(0, error.code(), listed)));
   }
 
-  private static boolean isWanted(Group group, ListGroups.Request request) {
-    return allows(request.statesFilter(), group.stateText())
-        && allows(request.typesFilter(), group.kind().text());
+  private static Set<String> ignoringCase(List<String> filter) {
+    Set<String> values = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    values.addAll(filter);
+    return values;
   }
 
-  private static boolean allows(List<String> filter, String value) {
-    return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
+  private static boolean allows(Set<String> filter, String value) {
+    return filter.isEmpty() || filter.contains(value);
   }
 }

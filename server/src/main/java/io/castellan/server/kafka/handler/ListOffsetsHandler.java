@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.log.FoundOffset;
 import io.castellan.server.kafka.log.Isolation;
@@ -98,11 +99,12 @@ public final class ListOffsetsHandler
 
   private ListOffsets.Response find(RequestContext context, ListOffsets.Request request) {
     Isolation isolation = isolation(request);
+    Set<TopicPartition> repeated = repeated(request);
     List<ListOffsets.Response.TopicResponse> topics = new ArrayList<>(request.topics().size());
     for (ListOffsets.Request.Topic topic : request.topics()) {
       List<ListOffsets.Response.PartitionResponse> answers =
           new ArrayList<>(topic.partitions().size());
-      Set<Integer> repeated = repeated(topic.partitions());
+
       boolean allowed = context.mayWithTopic(Operation.DESCRIBE, topic.name());
       for (ListOffsets.Request.Partition wanted : topic.partitions()) {
         if (!allowed) {
@@ -110,7 +112,7 @@ public final class ListOffsetsHandler
           continue;
         }
         answers.add(
-            repeated.contains(wanted.partitionIndex())
+            repeated.contains(new TopicPartition(topic.name(), wanted.partitionIndex()))
                 ? failed(wanted, ErrorCode.INVALID_REQUEST)
                 : find(context, topic.name(), wanted, isolation, request.replicaId() == DEBUGGING));
       }
@@ -119,12 +121,15 @@ public final class ListOffsetsHandler
     return new ListOffsets.Response(0, topics);
   }
 
-  private static Set<Integer> repeated(List<ListOffsets.Request.Partition> partitions) {
-    Set<Integer> seen = new HashSet<>();
-    Set<Integer> repeated = new HashSet<>();
-    for (ListOffsets.Request.Partition wanted : partitions) {
-      if (!seen.add(wanted.partitionIndex())) {
-        repeated.add(wanted.partitionIndex());
+  private static Set<TopicPartition> repeated(ListOffsets.Request request) {
+    Set<TopicPartition> seen = new HashSet<>();
+    Set<TopicPartition> repeated = new HashSet<>();
+    for (ListOffsets.Request.Topic topic : request.topics()) {
+      for (ListOffsets.Request.Partition wanted : topic.partitions()) {
+        TopicPartition partition = new TopicPartition(topic.name(), wanted.partitionIndex());
+        if (!seen.add(partition)) {
+          repeated.add(partition);
+        }
       }
     }
     return repeated;

@@ -13,9 +13,12 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.kafka.znodes.TopicZnode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Tells which partitions are being moved (KIP-455). Version 0. */
 public final class ListPartitionReassignmentsHandler
@@ -72,9 +75,10 @@ public final class ListPartitionReassignmentsHandler
       ListPartitionReassignments.Request request,
       Map<TopicPartition, TopicZnode.Assignment> reassignments) {
     Map<String, List<OngoingPartitionReassignment>> topics = new TreeMap<>();
+    Set<TopicPartition> asked = asked(request);
     reassignments.forEach(
         (partition, assignment) -> {
-          if (isAsked(request, partition)) {
+          if (asked == null || asked.contains(partition)) {
             topics
                 .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
                 .add(
@@ -90,14 +94,18 @@ public final class ListPartitionReassignmentsHandler
         .toList();
   }
 
-  private static boolean isAsked(
-      ListPartitionReassignments.Request request, TopicPartition partition) {
+  /** Null for all partitions. */
+  private static @Nullable Set<TopicPartition> asked(ListPartitionReassignments.Request request) {
     List<ListPartitionReassignments.Request.Topics> topics = request.topics();
-    return topics == null
-        || topics.stream()
-            .anyMatch(
-                topic ->
-                    topic.name().equals(partition.topic())
-                        && topic.partitionIndexes().contains(partition.partition()));
+    if (topics == null) {
+      return null;
+    }
+    Set<TopicPartition> asked = new HashSet<>();
+    topics.forEach(
+        topic ->
+            topic
+                .partitionIndexes()
+                .forEach(index -> asked.add(new TopicPartition(topic.name(), index))));
+    return asked;
   }
 }

@@ -15,8 +15,11 @@ import io.castellan.server.kafka.txn.TxnShard;
 import io.castellan.server.kafka.txn.TxnState;
 import io.castellan.server.net.SlowTasks;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The transactional ids that this broker coordinates (KIP-664).
@@ -62,12 +65,15 @@ public final class ListTransactionsHandler
       answer.send(failed(ErrorCode.INVALID_REGULAR_EXPRESSION, List.of()));
       return;
     }
+    Predicate<Transaction> filter = filter(request);
     // One shard after another adds to it, each on its own lane: never two at once.
     List<TransactionState> listed = new ArrayList<>();
     transactions.forEach(
         (shard, nowMs, out) -> {
           for (Transaction transaction : shard.transactions()) {
-            if (isWanted(transaction, request, nowMs)
+            if (filter.test(transaction)
+                && (request.durationFilter() < 0
+                    || nowMs - transaction.startMs() > request.durationFilter())
                 && context.sees(ResourceType.TRANSACTIONAL_ID, transaction.id())) {
               listed.add(
                   new TransactionState(
@@ -100,13 +106,11 @@ public final class ListTransactionsHandler
     return new ListTransactions.Response(0, error.code(), unknown, List.of());
   }
 
-  private static boolean isWanted(
-      Transaction transaction, ListTransactions.Request request, long nowMs) {
-    return (request.stateFilters().isEmpty()
-            || request.stateFilters().contains(transaction.state().text()))
-        && (request.producerIdFilters().isEmpty()
-            || request.producerIdFilters().contains(transaction.producerId()))
-        && (request.durationFilter() < 0
-            || nowMs - transaction.startMs() > request.durationFilter());
+  private static Predicate<Transaction> filter(ListTransactions.Request request) {
+    Set<String> states = new HashSet<>(request.stateFilters());
+    Set<Long> producerIds = new HashSet<>(request.producerIdFilters());
+    return transaction ->
+        (states.isEmpty() || states.contains(transaction.state().text()))
+            && (producerIds.isEmpty() || producerIds.contains(transaction.producerId()));
   }
 }

@@ -18,7 +18,9 @@ import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -100,6 +102,7 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
     private final Metadata.Request request;
     private final RequestContext context;
     private final MetadataView view;
+    private int creations;
 
     Round(ClusterImage now, RequestContext context, Metadata.Request request) {
       this.now = now;
@@ -115,7 +118,16 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
         return all();
       }
       List<Record> topics = new ArrayList<>(asked.size());
-      asked.forEach(topic -> topics.add(topic(topic)));
+      Set<String> names = new HashSet<>();
+      Set<Uuid> ids = new HashSet<>();
+      for (Metadata.Request.Topic topic : asked) {
+        String name = topic.name();
+        if ((name != null && topic.topicId().isZero())
+            ? names.add(name)
+            : ids.add(topic.topicId())) {
+          topics.add(topic(topic));
+        }
+      }
       return written.some(view, topics);
     }
 
@@ -171,7 +183,7 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
         error =
             context.mayQuietlyInCluster(Operation.CREATE)
                     || context.mayWithTopic(Operation.CREATE, name)
-                ? autoCreation.create(name)
+                ? create(name)
                 : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       } else {
         error =
@@ -180,6 +192,13 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
                 : ErrorCode.INVALID_TOPIC_EXCEPTION;
       }
       return without(name, error);
+    }
+
+    /** Topics beyond the limit are created when the client retries. */
+    private ErrorCode create(String name) {
+      return TopicNames.objection(name) == null && creations++ >= autoCreation.maxAtOnce()
+          ? ErrorCode.LEADER_NOT_AVAILABLE
+          : autoCreation.create(name);
     }
 
     private Topic without(String name, ErrorCode error) {

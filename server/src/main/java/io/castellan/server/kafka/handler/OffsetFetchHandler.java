@@ -15,6 +15,8 @@ import io.castellan.server.kafka.group.base.Group;
 import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Predicate;
@@ -121,8 +123,7 @@ public final class OffsetFetchHandler
   /** Every group is looked up in its own shard; the last one that is found sends the answer. */
   private void fetchGroups(
       RequestContext context, OffsetFetch.Request request, Answer<OffsetFetch.Response> answer) {
-    List<OffsetFetch.Request.Group> groupsWanted =
-        MentionedGroups.once(request.groups(), OffsetFetch.Request.Group::groupId);
+    List<OffsetFetch.Request.Group> groupsWanted = request.groups();
     int count = groupsWanted.size();
     if (count == 0) {
       answer.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), List.of()));
@@ -132,6 +133,8 @@ public final class OffsetFetchHandler
     ClusterImage image = cluster.get();
     AtomicReferenceArray<OffsetFetch.Response.Group> found = new AtomicReferenceArray<>(count);
     AtomicInteger left = new AtomicInteger(count);
+    // A group that is named again shares the list of all its offsets, which may be long.
+    Map<String, List<OffsetFetch.Response.Topics>> allOffsets = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       int place = i;
       OffsetFetch.Request.Group group = groupsWanted.get(i);
@@ -157,7 +160,7 @@ public final class OffsetFetchHandler
           (shard, nowMs, out) ->
               out.answer(
                   result -> finish(result, place, found, left, answer),
-                  fetch(shard, group, wanted)),
+                  fetch(shard, group, wanted, allOffsets)),
           error ->
               finish(
                   new OffsetFetch.Response.Group(group.groupId(), List.of(), error.code()),
@@ -170,14 +173,22 @@ public final class OffsetFetchHandler
 
   /** A member of a KIP-848 group must be up to date to see what it may go on from. */
   private static OffsetFetch.Response.Group fetch(
-      GroupShard shard, OffsetFetch.Request.Group asked, CommittedOffsets wanted) {
+      GroupShard shard,
+      OffsetFetch.Request.Group asked,
+      CommittedOffsets wanted,
+      Map<String, List<OffsetFetch.Response.Topics>> allOffsets) {
     Group group = shard.group(asked.groupId());
     ErrorCode error =
         group == null ? ErrorCode.NONE : group.checkFetch(asked.memberId(), asked.memberEpoch());
-    return new OffsetFetch.Response.Group(
-        asked.groupId(),
-        error == ErrorCode.NONE ? wanted.groupTopics(shard, asked.groupId()) : List.of(),
-        error.code());
+    List<OffsetFetch.Response.Topics> topics;
+    if (error != ErrorCode.NONE) {
+      topics = List.of();
+    } else if (asked.topics() == null) {
+      topics = allOffsets.computeIfAbsent(asked.groupId(), id -> wanted.groupTopics(shard, id));
+    } else {
+      topics = wanted.groupTopics(shard, asked.groupId());
+    }
+    return new OffsetFetch.Response.Group(asked.groupId(), topics, error.code());
   }
 
   private static void finish(

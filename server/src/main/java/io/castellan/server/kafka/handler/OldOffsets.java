@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -39,6 +40,10 @@ final class OldOffsets {
 
   void commit(
       RequestContext context, OffsetCommit.Request request, Answer<OffsetCommit.Response> answer) {
+    if (rejects(
+        request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum(), answer)) {
+      return;
+    }
     ClusterImage image = cluster.get();
     List<OffsetCommit.Response.Topic> topics = new ArrayList<>();
     Countdown left = new Countdown(() -> answer.send(new OffsetCommit.Response(0, topics)));
@@ -70,6 +75,15 @@ final class OldOffsets {
           new OffsetCommit.Response.Topic(topic.name(), topic.topicId(), Arrays.asList(outcome)));
     }
     left.done();
+  }
+
+  /** Each partition is an operation in ZooKeeper. */
+  private static boolean rejects(int partitions, Answer<?> answer) {
+    String excess = RequestLimits.get().checkChanges(partitions);
+    if (excess != null) {
+      answer.reject(excess);
+    }
+    return excess != null;
   }
 
   /** A consumer of these versions needs for its offsets what it needs to read. */
@@ -107,6 +121,9 @@ final class OldOffsets {
                 answer.send(new OffsetFetch.Response(0, topics, ErrorCode.NONE.code(), List.of())));
     List<OffsetFetch.Request.Topic> wanted =
         request.topics() == null ? List.of() : request.topics();
+    if (rejects(wanted.stream().mapToInt(topic -> topic.partitionIndexes().size()).sum(), answer)) {
+      return;
+    }
     for (OffsetFetch.Request.Topic topic : wanted) {
       ErrorCode denied = denied(context, request.groupId(), topic.name(), Operation.DESCRIBE);
       OffsetFetch.Response.Partition[] found =

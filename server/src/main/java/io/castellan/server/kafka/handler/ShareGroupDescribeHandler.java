@@ -57,9 +57,11 @@ public final class ShareGroupDescribeHandler
       RequestContext context,
       ShareGroupDescribe.Request request,
       Answer<ShareGroupDescribe.Response> answer) {
-    List<String> ids = MentionedGroups.once(request.groupIds());
+    Repeats<String> named = Repeats.of(request.groupIds());
+    List<String> ids = named.distinct();
     Outcomes<ShareGroupDescribe.Response.DescribedGroup> outcomes =
-        new Outcomes<>(ids.size(), all -> answer.send(new ShareGroupDescribe.Response(0, all)));
+        new Outcomes<>(
+            ids.size(), all -> answer.send(new ShareGroupDescribe.Response(0, named.expand(all))));
     for (int i = 0; i < ids.size(); i++) {
       int part = i;
       String groupId = ids.get(i);

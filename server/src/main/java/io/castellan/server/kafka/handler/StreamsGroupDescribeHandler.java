@@ -49,10 +49,13 @@ public final class StreamsGroupDescribeHandler
       RequestContext context,
       StreamsGroupDescribe.Request request,
       Answer<StreamsGroupDescribe.Response> answer) {
-    List<String> ids = MentionedGroups.once(request.groupIds());
+    Repeats<String> named = Repeats.of(request.groupIds());
+    List<String> ids = named.distinct();
     Outcomes<DescribedGroup> outcomes =
         new Outcomes<>(
-            ids.size(), described -> answer.send(new StreamsGroupDescribe.Response(0, described)));
+            ids.size(),
+            described ->
+                answer.send(new StreamsGroupDescribe.Response(0, named.expand(described))));
     for (int i = 0; i < ids.size(); i++) {
       int slot = i;
       String groupId = ids.get(i);

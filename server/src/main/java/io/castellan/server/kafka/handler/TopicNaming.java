@@ -12,7 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param name null when the id is not known
  * @param id as it was given; zero when the version has names
  */
-record TopicNaming(@Nullable String name, Uuid id) {
+record TopicNaming(@Nullable String name, Uuid id) implements Comparable<TopicNaming> {
+  /** Keeps a hash table fast when a client chooses names whose hash codes collide. */
+  @Override
+  public int compareTo(TopicNaming other) {
+    int order = id.compareTo(other.id);
+    return order != 0 ? order : nameOrEmpty().compareTo(other.nameOrEmpty());
+  }
 
   static TopicNaming of(ClusterImage image, boolean byId, String name, Uuid id) {
     if (!byId) {

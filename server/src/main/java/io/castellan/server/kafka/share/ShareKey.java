@@ -3,11 +3,20 @@ package io.castellan.server.kafka.share;
 import io.castellan.kafka.protocol.Uuid;
 
 /** A partition as one share group reads it. */
-public record ShareKey(String groupId, Uuid topicId, int partition) {
+public record ShareKey(String groupId, Uuid topicId, int partition)
+    implements Comparable<ShareKey> {
 
   /** As the coordinator of its state is found by, which is the same on every broker of any make. */
   public String text() {
     return groupId + ":" + topicId + ":" + partition;
+  }
+
+  /** Keeps a hash table fast when a client chooses topic ids whose hash codes collide. */
+  @Override
+  public int compareTo(ShareKey other) {
+    int order = topicId.compareTo(other.topicId);
+    order = order != 0 ? order : Integer.compare(partition, other.partition);
+    return order != 0 ? order : groupId.compareTo(other.groupId);
   }
 
   @Override

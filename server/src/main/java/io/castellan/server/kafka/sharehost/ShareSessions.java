@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,11 @@ public final class ShareSessions {
   /** They are what a session costs. */
   private static final int MAX_PARTITIONS = 100_000;
 
+  /** An estimate of the heap that a partition of a session takes. */
+  private static final int PARTITION_BYTES = 64;
+
   private final int maxSessions;
+  private final long maxBytes;
   private final ConcurrentHashMap<Name, Session> sessions = new ConcurrentHashMap<>();
 
   private record Name(String groupId, String memberId) {}
@@ -53,6 +58,14 @@ public final class ShareSessions {
    * @param maxSessions how many members there may be
    */
   public ShareSessions(int maxSessions) {
+    this(maxSessions, Runtime.getRuntime().maxMemory() / 16);
+  }
+
+  /**
+   * @param maxBytes the heap that all sessions may take together
+   */
+  ShareSessions(int maxSessions, long maxBytes) {
+    this.maxBytes = maxBytes;
     this.maxSessions = maxSessions;
   }
 
@@ -66,7 +79,7 @@ public final class ShareSessions {
       String groupId, String memberId, Collection<ShareKey> partitions, Runnable whenLost) {
     List<ShareKey> all = List.copyOf(new LinkedHashSet<>(partitions));
     Name name = new Name(groupId, memberId);
-    if (all.size() > MAX_PARTITIONS
+    if (!fits(name, all.size())
         || (sessions.size() >= maxSessions && !sessions.containsKey(name))) {
       return Scope.failed(ErrorCode.SHARE_SESSION_LIMIT_REACHED);
     }
@@ -94,7 +107,7 @@ public final class ShareSessions {
             return session;
           }
           List<ShareKey> partitions = changed(session.partitions, added, forgotten);
-          if (partitions.size() > MAX_PARTITIONS) {
+          if (partitions.size() > session.partitions.size() && !fits(name, partitions.size())) {
             scope[0] = Scope.failed(ErrorCode.SHARE_SESSION_LIMIT_REACHED);
             return session;
           }
@@ -103,6 +116,22 @@ public final class ShareSessions {
           return new Session(next, partitions, session.whenLost);
         });
     return scope[0];
+  }
+
+  /** Whether a member's session may have so many partitions, beside all other sessions. */
+  private boolean fits(Name name, int partitions) {
+    long bytes = bytes(name, partitions);
+    for (Map.Entry<Name, Session> other : sessions.entrySet()) {
+      if (!other.getKey().equals(name)) {
+        bytes += bytes(other.getKey(), other.getValue().partitions.size());
+      }
+    }
+    return partitions <= MAX_PARTITIONS && bytes <= maxBytes;
+  }
+
+  private static long bytes(Name name, int partitions) {
+    return 2L * (name.groupId.length() + name.memberId.length())
+        + (long) PARTITION_BYTES * partitions;
   }
 
   private static List<ShareKey> changed(

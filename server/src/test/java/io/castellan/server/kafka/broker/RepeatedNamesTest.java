@@ -22,14 +22,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A request of a few kilobytes must not be answered with gigabytes. */
+/** A request gets the result that Apache Kafka gives repeated entries. */
 class RepeatedNamesTest {
   private static final int TIMES = 30;
 
   @TempDir Path dir;
 
   @Test
-  void whatIsNamedManyTimesIsToldOnce() throws Exception {
+  void repeatedPartitionsAreMergedAndRepeatedGroupsAreRepeated() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         WireClient client = client(broker)) {
@@ -62,13 +62,13 @@ class RepeatedNamesTest {
               false);
       List<OffsetFetch.Response.Group> offsets =
           client.ask(OffsetFetch.Response.class, ApiKey.OFFSET_FETCH, 9, ofGroups).groups();
-      assertEquals(1, offsets.size());
+      assertEquals(TIMES, offsets.size());
       assertEquals(1, offsets.get(0).topics().size());
       assertEquals(1, offsets.get(0).topics().get(0).partitions().size());
 
       List<String> names = Collections.nCopies(TIMES, "g");
       assertEquals(
-          List.of(1, 1, 1, 1, 1),
+          Collections.nCopies(5, TIMES),
           List.of(
               client
                   .ask(

@@ -66,6 +66,12 @@ final class WireClient implements AutoCloseable {
     return correlationId;
   }
 
+  /** Sends a request that has only the fields of its version, which is faster for a large one. */
+  int sendAsIs(ApiKey api, int version, Record request) throws IOException {
+    socket.getOutputStream().write(write(api, version, "wire-client", request));
+    return correlationId;
+  }
+
   /**
    * Send a request whose text is not UTF-8, and wait for the connection to be closed.
    *
@@ -134,7 +140,7 @@ final class WireClient implements AutoCloseable {
   }
 
   /** The same message with the default in every field that a version does not have. */
-  private static <T extends Record> T fit(MessageSchema schema, T message) {
+  static <T extends Record> T fit(MessageSchema schema, T message) {
     RecordComponent[] components = message.getClass().getRecordComponents();
     @Nullable Object[] values = new @Nullable Object[components.length];
     try {

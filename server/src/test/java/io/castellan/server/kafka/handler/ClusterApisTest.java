@@ -344,7 +344,7 @@ final class ClusterApisTest {
                     resource(TOPIC, "", op("retention.ms", 0, "1")),
                     resource(BROKER, "0", op("broker.id", 0, "7")),
                     resource(BROKER, "9", op("log.retention.ms", 0, "7")),
-                    resource(BROKER, "0", op("leader.replication.throttled.rate", 0, "-1")),
+                    resource(BROKER, "", op("leader.replication.throttled.rate", 0, "-1")),
                     resource((byte) 8, "0", op("no.such.logger", 0, "WARN")),
                     resource((byte) 99, "0", op("a", 0, "b"))),
                 false));
@@ -374,7 +374,7 @@ final class ClusterApisTest {
               new DescribeConfigs.Request(Collections.nCopies(count, one), true, true));
       assertEquals(count, response.results().size());
       assertTrue(response.results().stream().allMatch(r -> r.configs().size() > 30));
-      assertEquals(count == 1000, calls.answeredBy.startsWith("slow-task"), calls.answeredBy);
+      assertEquals(count == 1000, calls.answeredBy.startsWith("kafka-bulk"), calls.answeredBy);
     }
   }
 

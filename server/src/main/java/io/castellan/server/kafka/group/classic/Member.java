@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +91,7 @@ final class Member {
   }
 
   /** Its favourite among the candidates. */
-  String vote(List<String> candidates) {
+  String vote(Set<String> candidates) {
     for (Protocol protocol : protocols) {
       if (candidates.contains(protocol.name())) {
         return protocol.name();

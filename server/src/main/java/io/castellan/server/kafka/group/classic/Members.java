@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -239,7 +241,7 @@ final class Members {
     if (first == null) {
       throw new IllegalStateException("a group without members has no protocol");
     }
-    List<String> candidates = new ArrayList<>();
+    Set<String> candidates = new LinkedHashSet<>();
     for (Protocol protocol : first.protocols) {
       if (allSupport(protocol.name())) {
         candidates.add(protocol.name());
@@ -249,7 +251,7 @@ final class Members {
     for (Member member : byId.values()) {
       votes.merge(member.vote(candidates), 1, Integer::sum);
     }
-    String elected = candidates.get(0);
+    String elected = candidates.iterator().next();
     for (String candidate : candidates) {
       if (votes.getOrDefault(candidate, 0) > votes.getOrDefault(elected, 0)) {
         elected = candidate;

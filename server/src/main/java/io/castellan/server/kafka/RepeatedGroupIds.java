@@ -1,0 +1,61 @@
+package io.castellan.server.kafka;
+
+import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.kafka.protocol.message.DeleteShareGroupState;
+import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
+import io.castellan.kafka.protocol.message.InitializeShareGroupState;
+import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.kafka.protocol.message.OffsetDelete;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.kafka.protocol.message.ReadShareGroupState;
+import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
+import io.castellan.kafka.protocol.message.TxnOffsetCommit;
+import io.castellan.kafka.protocol.message.WriteShareGroupState;
+
+/**
+ * Some requests name a group once, and the broker builds a key from its id for each partition. A
+ * long id then multiplies the request's size, which the limits of decoding do not see.
+ */
+final class RepeatedGroupIds {
+  /** With fewer entries even the longest id is harmless. */
+  private static final int MIN_ENTRIES = 64;
+
+  /** So many characters of an id are part of {@link RequestLimits#BYTES_PER_ENTRY}. */
+  private static final int USUAL_LENGTH = 64;
+
+  private RepeatedGroupIds() {}
+
+  /** The bytes that the copies of an unusually long group id take. */
+  static long bytes(Record request, int entries) {
+    return entries < MIN_ENTRIES ? 0 : (long) entries * Math.max(0, length(request) - USUAL_LENGTH);
+  }
+
+  private static int length(Record request) {
+    if (request instanceof OffsetFetch.Request fetch) {
+      return Math.max(
+          fetch.groupId().length(),
+          fetch.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0));
+    } else if (request instanceof DescribeShareGroupOffsets.Request describe) {
+      return describe.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0);
+    } else if (request instanceof OffsetCommit.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof TxnOffsetCommit.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof OffsetDelete.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof AlterShareGroupOffsets.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof InitializeShareGroupState.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof ReadShareGroupState.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof ReadShareGroupStateSummary.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof WriteShareGroupState.Request named) {
+      return named.groupId().length();
+    } else if (request instanceof DeleteShareGroupState.Request named) {
+      return named.groupId().length();
+    }
+    return 0;
+  }
+}

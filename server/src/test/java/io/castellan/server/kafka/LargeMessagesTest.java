@@ -1,0 +1,106 @@
+package io.castellan.server.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.config.ConfigException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class LargeMessagesTest {
+  private static final long MIB = 1 << 20;
+
+  private final LargeMessages messages = new LargeMessages();
+  private final RequestLimits limits =
+      RequestLimits.of(
+          Map.of(RequestLimits.RESPONSE_BYTES, "4000000", RequestLimits.HELD_BYTES, "6000000")::get,
+          256 * MIB);
+
+  /** A response of about so many kilobytes. */
+  private OutboundFrame response(int kilobytes) throws RequestRejectedException {
+    DescribeGroups.Response response =
+        new DescribeGroups.Response(
+            0,
+            Collections.nCopies(
+                kilobytes,
+                new DescribeGroups.Response.DescribedGroup(
+                    (short) 0, null, "g".repeat(986), "", "", "", List.of(), Integer.MIN_VALUE)));
+    Codec<DescribeGroups.Response> codec =
+        Codecs.interpreted().of(DescribeGroups.Response.class, 0);
+    return messages.encode(
+        (buffers, maxBytes) ->
+            OutboundFrame.response(
+                buffers, ApiKey.DESCRIBE_GROUPS, (short) 0, 1, codec, response, maxBytes),
+        limits);
+  }
+
+  @Test
+  void unreadResponsesShareABudgetUntilTheyAreReleased() throws Exception {
+    assertFalse(assertThrows(RequestRejectedException.class, () -> response(4100)).isRetriable());
+    OutboundFrame unread = response(3500);
+    assertTrue(assertThrows(RequestRejectedException.class, () -> response(3500)).isRetriable());
+    unread.release();
+    response(3500).release();
+  }
+
+  @Test
+  void requestsInFlightShareABudgetButOneAloneIsAdmitted() throws Exception {
+    messages.holdRequest(7_000_000, limits);
+    assertTrue(
+        assertThrows(RequestRejectedException.class, () -> messages.holdRequest(2_000_000, limits))
+            .isRetriable());
+    messages.releaseRequest(7_000_000);
+    messages.holdRequest(3_000_000, limits);
+    messages.holdRequest(3_000_000, limits);
+  }
+
+  @Test
+  void defaultsFollowTheHeapAndPropertiesAreValidated() {
+    assertEquals(262_144, limits.client().maxEntries());
+    assertEquals(500_000, RequestLimits.of(name -> null, 1024 * MIB).client().maxEntries());
+    RequestLimits lowered = RequestLimits.of(Map.of(RequestLimits.ENTRIES, "10")::get, 256 * MIB);
+    assertEquals(10, lowered.forApi(ApiKey.METADATA).maxEntries());
+    assertEquals(262_144, lowered.forApi(ApiKey.LEADER_AND_ISR).maxEntries());
+    assertEquals(
+        "-Dcastellan.request.max.entries: 1k (expected: a number from 1 to 2147483647)",
+        assertThrows(
+                ConfigException.class,
+                () -> RequestLimits.of(Map.of(RequestLimits.ENTRIES, "1k")::get, MIB))
+            .getMessage());
+  }
+
+  @Test
+  void theErrorResponseCanBeEncodedInEveryVersionThatHasOne() throws Exception {
+    int encoded = 0;
+    for (ApiKey api : ApiKey.values()) {
+      Class<? extends Record> type =
+          Class.forName("io.castellan.kafka.protocol.message." + api.displayName() + "$Response")
+              .asSubclass(Record.class);
+      for (int version = api.minVersion(); version <= api.maxVersion(); version++) {
+        encoded += encodeError(Codecs.interpreted().of(type, version)) ? 1 : 0;
+      }
+    }
+    assertTrue(encoded > 100, "versions with a top-level error: " + encoded);
+  }
+
+  private static <R extends Record> boolean encodeError(Codec<R> codec) {
+    R response = Rejections.errorResponse(codec, "why");
+    if (response != null) {
+      ByteBuf bytes = Unpooled.buffer();
+      codec.write(response, bytes);
+      assertTrue(codec.read(bytes).toString().contains("errorCode=42"), codec.schema().toString());
+    }
+    return response != null;
+  }
+}

@@ -1,0 +1,167 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.kafka.protocol.schema.FieldSchema;
+import io.castellan.kafka.protocol.schema.FieldType;
+import io.castellan.kafka.protocol.schema.MessageSchema;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Makes large requests of any API from small ones, by filling one of their arrays. */
+final class Floods {
+  /**
+   * One array of a request.
+   *
+   * @param path the fields that lead to it, through the first element of each outer array
+   */
+  record Flood(ApiKey api, int version, Record sample, List<FieldSchema> path) {
+    /**
+     * The sample with the array's first element repeated, and all outer arrays cut to one element.
+     *
+     * @param entries how many entries the array is to hold, nested ones included
+     * @param distinct whether each element gets a name or number of its own
+     */
+    Record request(int entries, boolean distinct) {
+      return fill(MessageSchema.of(sample.getClass(), version), sample, path, entries, distinct);
+    }
+
+    @Override
+    public String toString() {
+      return api.displayName()
+          + " v"
+          + version
+          + " "
+          + path.stream().map(FieldSchema::name).toList();
+    }
+  }
+
+  private Floods() {}
+
+  /** A flood for each array that is not empty in one of the samples. */
+  static Collection<Flood> of(ApiKey api, int version, List<? extends Record> samples) {
+    Map<String, Flood> floods = new LinkedHashMap<>();
+    for (Record sample : samples) {
+      MessageSchema schema = MessageSchema.of(sample.getClass(), version);
+      Record fitted = WireClient.fit(schema, sample);
+      findArrays(
+          schema,
+          fitted,
+          List.of(),
+          path -> {
+            Flood flood = new Flood(api, version, fitted, path);
+            floods.putIfAbsent(flood.toString(), flood);
+          });
+    }
+    return floods.values();
+  }
+
+  private static void findArrays(
+      MessageSchema schema,
+      Object struct,
+      List<FieldSchema> outer,
+      Consumer<List<FieldSchema>> found) {
+    for (FieldSchema field : schema.fixed()) {
+      if (field.type() instanceof FieldType.ArrayOf array
+          && get(field, struct) instanceof List<?> list
+          && !list.isEmpty()) {
+        List<FieldSchema> path = Stream.concat(outer.stream(), Stream.of(field)).toList();
+        found.accept(path);
+        if (array.element() instanceof FieldType.Struct element) {
+          findArrays(element.schema(), list.get(0), path, found);
+        }
+      }
+    }
+  }
+
+  private static Record fill(
+      MessageSchema schema, Object struct, List<FieldSchema> path, int entries, boolean distinct) {
+    FieldSchema field = path.get(0);
+    FieldType type = ((FieldType.ArrayOf) field.type()).element();
+    Object first = ((List<?>) Objects.requireNonNull(get(field, struct))).get(0);
+    List<?> filled =
+        path.size() > 1
+            ? List.of(
+                fill(
+                    ((FieldType.Struct) type).schema(),
+                    first,
+                    path.subList(1, path.size()),
+                    entries,
+                    distinct))
+            : IntStream.range(0, entries / (1 + nestedEntries(type, first)))
+                .mapToObj(i -> copy(type, first, distinct ? i : -1))
+                .toList();
+    return build(
+        schema,
+        each -> each.index() == field.index() ? filled : copy(each.type(), get(each, struct), -1));
+  }
+
+  private static int nestedEntries(FieldType type, @Nullable Object value) {
+    if (type instanceof FieldType.ArrayOf array && value instanceof List<?> list) {
+      return list.stream().mapToInt(element -> 1 + nestedEntries(array.element(), element)).sum();
+    }
+    return type instanceof FieldType.Struct struct && value != null
+        ? struct.schema().fixed().stream()
+            .mapToInt(field -> nestedEntries(field.type(), get(field, value)))
+            .sum()
+        : 0;
+  }
+
+  /** A deep copy. Unless the variant is negative, it is added to the first string or int32. */
+  private static @Nullable Object copy(FieldType type, @Nullable Object value, int variant) {
+    if (type instanceof FieldType.Struct struct && value != null) {
+      int key =
+          struct.schema().fixed().stream()
+              .filter(
+                  field ->
+                      field.type() == FieldType.Scalar.STRING
+                          || field.type() == FieldType.Scalar.INT32)
+              .mapToInt(FieldSchema::index)
+              .findFirst()
+              .orElse(-1);
+      return build(
+          struct.schema(),
+          field -> copy(field.type(), get(field, value), field.index() == key ? variant : -1));
+    } else if (type instanceof FieldType.ArrayOf array && value instanceof List<?> list) {
+      return list.stream().map(element -> copy(array.element(), element, -1)).toList();
+    } else if (value instanceof BufferedRecords records) {
+      return RecordsPayload.of(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer())));
+    } else if (variant >= 0 && value instanceof String text) {
+      return text + variant;
+    }
+    return variant >= 0 && value instanceof Integer number ? (Object) (number + variant) : value;
+  }
+
+  private static @Nullable Object get(FieldSchema field, Object struct) {
+    try {
+      return field.accessor().invoke(struct);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(field.name(), e);
+    }
+  }
+
+  private static Record build(MessageSchema schema, Function<FieldSchema, @Nullable Object> value) {
+    try {
+      return schema
+          .type()
+          .getDeclaredConstructor(
+              schema.fields().stream()
+                  .map(field -> field.accessor().getReturnType())
+                  .toArray(Class<?>[]::new))
+          .newInstance(schema.fields().stream().map(value).toArray());
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(schema.toString(), e);
+    }
+  }
+}
