@@ -13,6 +13,7 @@ import io.castellan.zk.protocol.message.Auth;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,6 +26,7 @@ import org.apache.zookeeper.Watcher.WatcherType;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -120,6 +122,22 @@ class RequestLimitsTest {
     assertEquals(
         "count=2001,bytes=0",
         new String(client.getData(stats, false, null), StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void aclsWithEqualHashCodesStayDistinct() throws Exception {
+    List<String> users = List.of("AaAa", "AaBB", "BBAa", "BBBB", "AaAa");
+    for (int i = 0; i < users.size(); i++) {
+      client.create("/n" + i, null, readableAcl(users.get(i)), CreateMode.PERSISTENT);
+    }
+    for (int i = 0; i < users.size(); i++) {
+      assertEquals(readableAcl(users.get(i)), client.getACL("/n" + i, null));
+    }
+  }
+
+  private static List<ACL> readableAcl(String user) {
+    return Arrays.asList(
+        new ACL(31, Ids.ANYONE_ID_UNSAFE), new ACL(1, new Id("digest", user + ":hash")));
   }
 
   @Test

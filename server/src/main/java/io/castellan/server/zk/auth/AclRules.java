@@ -6,7 +6,6 @@ import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.jute.NullString;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,10 +22,6 @@ import java.util.TreeSet;
 public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   private static final String WORLD = "world";
   private static final String AUTH = "auth";
-  private static final Comparator<Acl> ENTRY_ORDER =
-      Comparator.comparingInt(Acl::perms)
-          .thenComparing(entry -> entry.id().scheme())
-          .thenComparing(entry -> entry.id().id());
 
   /** Whether someone with these identities may do something to a node with this list. */
   public boolean allows(List<Acl> acl, Permission wanted, List<Id> identities) {
@@ -87,7 +82,7 @@ public record AclRules(boolean skipAcl, AuthSchemes schemes) {
     }
     List<Acl> resolved = new ArrayList<>();
     // Sorted, not hashed: a client can choose entries whose hash codes collide.
-    Set<Acl> seen = new TreeSet<>(ENTRY_ORDER);
+    Set<Acl> seen = new TreeSet<>(Acl.ORDER);
     long expansionBytes = 0;
     for (Acl entry : requested) {
       if (!seen.add(entry)) {

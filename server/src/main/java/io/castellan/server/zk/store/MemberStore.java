@@ -53,11 +53,18 @@ public final class MemberStore {
         layout, settings.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
   }
 
-  /** The last transaction of the oldest snapshot: before that there is no way back. */
+  /**
+   * The lowest zxid that {@link #truncate} can go back to: that of the oldest snapshot after which
+   * no log was deleted. {@link Long#MAX_VALUE} if there is no such snapshot.
+   */
   public long oldestZxid() {
     layout.recreateIfDeleted();
-    List<StoreLayout.ZxidFile> all = layout.snapshots();
-    return all.isEmpty() ? 0 : all.get(0).zxid();
+    long lostThroughZxid = recoveryFiles.lostThroughZxid();
+    return layout.snapshots().stream()
+        .mapToLong(StoreLayout.ZxidFile::zxid)
+        .filter(zxid -> zxid >= lostThroughZxid)
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /**

@@ -39,7 +39,19 @@ public final class SnapshotWriter {
 
   private final byte[] chunk = new byte[FLUSH_BYTES];
   private final JuteWriter jute = new JuteWriter(pending);
-  private final Map<List<Acl>, Long> aclIds = new LinkedHashMap<>();
+  private final Map<AclKey, Long> aclIds = new LinkedHashMap<>();
+
+  /** Comparable, so that the map stays logarithmic for lists chosen to have equal hash codes. */
+  private record AclKey(List<Acl> acl) implements Comparable<AclKey> {
+    @Override
+    public int compareTo(AclKey other) {
+      int order = Integer.compare(acl.size(), other.acl.size());
+      for (int i = 0; order == 0 && i < acl.size(); i++) {
+        order = Acl.ORDER.compare(acl.get(i), other.acl.get(i));
+      }
+      return order;
+    }
+  }
 
   private SnapshotWriter(OutputStream out) {
     this.out = out;
@@ -156,14 +168,14 @@ public final class SnapshotWriter {
     source.forEachAcl(
         acl -> {
           if (!isOpen(acl)) {
-            aclIds.putIfAbsent(acl, aclIds.size() + 1L);
+            aclIds.putIfAbsent(new AclKey(acl), aclIds.size() + 1L);
           }
         });
     jute.writeInt(aclIds.size());
     aclIds.forEach(
-        (acl, id) -> {
+        (key, id) -> {
           jute.writeLong(id);
-          Acl.writeList(acl, jute);
+          Acl.writeList(key.acl(), jute);
           flushIfLarge();
         });
   }
@@ -177,7 +189,7 @@ public final class SnapshotWriter {
   }
 
   private long aclId(String path, List<Acl> acl) {
-    Long id = aclIds.get(acl);
+    Long id = aclIds.get(new AclKey(acl));
     if (id == null) {
       throw new IllegalStateException(
           "acl of " + path + ": appeared while the snapshot was written");

@@ -3,6 +3,7 @@ package io.castellan.zk.protocol.data;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -23,6 +24,9 @@ public record Acl(int perms, Id id) {
 
   /** Whoever creates the node may do everything. */
   public static final List<Acl> CREATOR_ALL = List.of(new Acl(Permission.ALL, Id.AUTH));
+
+  /** A total order that is consistent with {@link #equals}. */
+  public static final Comparator<Acl> ORDER = Acl::compare;
 
   /** Reads an entry. */
   public static Acl read(JuteReader reader) {
@@ -49,5 +53,11 @@ public record Acl(int perms, Id id) {
   public void write(JuteWriter writer) {
     writer.writeInt(perms);
     id.write(writer);
+  }
+
+  private static int compare(Acl a, Acl b) {
+    int order = Integer.compare(a.perms, b.perms);
+    order = order != 0 ? order : a.id.scheme().compareTo(b.id.scheme());
+    return order != 0 ? order : a.id.id().compareTo(b.id.id());
   }
 }
