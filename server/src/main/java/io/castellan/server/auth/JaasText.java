@@ -262,7 +262,8 @@ final class JaasText {
       if (c <= ' ' || delimiters.indexOf(isValue ? c : TextFile.halfWidth(c)) >= 0) {
         break;
       }
-      if (!isValue && blankLength() > 0) {
+      boolean wide = blankLength() > 0 || TextFile.halfWidth(c) == ';';
+      if (wide && (!isValue || isBoolean(start, position))) {
         break;
       }
       position++;
@@ -271,6 +272,11 @@ final class JaasText {
       throw error("unexpected " + text.charAt(position) + " (expected: a name or a value)");
     }
     return text.substring(start, position);
+  }
+
+  /** A no-break space or full-width semicolon may be part of a password, but not of a boolean. */
+  private boolean isBoolean(int from, int to) {
+    return to - from <= "false".length() && text.substring(from, to).matches("(?i)true|false");
   }
 
   private boolean accept(char sign) {

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,7 @@ final class DataLocations {
       if (intended == null) {
         continue;
       }
+      refuseIfUnreachable(file, key, file.literal().getOrDefault(key, ""));
       Path literal = path(file.literal().get(key));
       if (key.equals(DATA_LOG_DIR) && !file.literal().containsKey(key)) {
         Path dataDir = path(file.values().get(DATA_DIR));
@@ -80,6 +83,9 @@ final class DataLocations {
     // directory that it falls back to belongs to someone else.
     boolean couldStart = literal.containsKey(CONNECT);
     boolean inUse = false;
+    for (String name : logDirs(literal)) {
+      refuseIfUnreachable(file, key, name);
+    }
     for (Path dir : paths(logDirs(literal))) {
       if (!dirs.contains(dir) && holdsBrokerData(dir)) {
         inUse |= literal.containsKey(key) || (couldStart && isOwn(dir, literal, dirs));
@@ -189,6 +195,28 @@ final class DataLocations {
     file.warn(
         key,
         ambiguity + " after moving the data. The existing directory stays in use dirs=" + absolute);
+  }
+
+  /**
+   * In an ASCII locale a literal name with other characters cannot be opened. If a directory may
+   * have that name, starting without it could hide its data.
+   */
+  private static void refuseIfUnreachable(ConfigFile file, String key, String literal) {
+    try {
+      Path unused = Path.of(literal);
+    } catch (InvalidPathException unreachable) {
+      Path pattern = path(literal.replaceFirst("(?s)[^\\p{ASCII}].*", "_"));
+      if (pattern == null) {
+        return;
+      }
+      String name = String.valueOf(pattern.getFileName());
+      Pattern similar =
+          Pattern.compile(Pattern.quote(name.substring(0, name.length() - 1)) + "\\P{ASCII}");
+      String[] entries = pattern.toAbsolutePath().resolveSibling("").toFile().list();
+      if (entries != null && Stream.of(entries).anyMatch(one -> similar.matcher(one).lookingAt())) {
+        throw new ConfigException(file.where(key) + ": " + ConfigException.describe(unreachable));
+      }
+    }
   }
 
   private static boolean holdsZooKeeperData(Path dir) {

@@ -120,7 +120,7 @@ public final class DynamicFile {
     }
     Path file = Path.of(named.trim());
     Path next = next(zooCfg);
-    return new Found(read(file, source), Files.exists(next) ? proposal(next) : null);
+    return new Found(read(file, source), Files.exists(next) ? proposal(next, source) : null);
   }
 
   private static Membership read(Path file, ConfigFile namedBy) {
@@ -134,9 +134,17 @@ public final class DynamicFile {
     return Membership.of(lines).at(versionOf(file.getFileName().toString()));
   }
 
-  private static Membership proposal(Path file) {
+  private static @Nullable Membership proposal(Path file, ConfigFile namedBy) {
     try {
-      return Membership.parse(Files.readString(file));
+      String text = Files.readString(file);
+      if (text.trim().isEmpty()) { // zero bytes count as blank
+        namedBy.addWarning(
+            file
+                + ": the proposed ensemble configuration is empty or zeroed and is ignored. The"
+                + " leader sends it again");
+        return null;
+      }
+      return Membership.parse(text);
     } catch (IOException e) {
       throw new ConfigException(file + ": cannot be read: " + e.getMessage());
     }

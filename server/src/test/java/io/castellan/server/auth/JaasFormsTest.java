@@ -91,6 +91,15 @@ class JaasFormsTest {
   }
 
   @Test
+  void aBooleanEndsAtANoBreakSpace() throws IOException {
+    String text = "KafkaServer { a.M required useKeyTab=true\u00a0storeKey=false；};";
+
+    assertEquals(
+        Map.of("useKeyTab", "true", "storeKey", "false"),
+        read(text.getBytes(UTF_8)).modules().get(0).options());
+  }
+
+  @Test
   void aLongValueIsRead() {
     String token = "x".repeat(100_000);
 

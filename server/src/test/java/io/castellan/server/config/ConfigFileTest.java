@@ -291,6 +291,17 @@ class ConfigFileTest {
   }
 
   @Test
+  void aZeroedProposalIsIgnoredWithAWarning() throws IOException {
+    Path dynamic = Files.writeString(dir.resolve("zoo.cfg.dynamic.5"), "server.1=a:1:2;2181\n");
+    Path next = Files.write(dir.resolve("zoo.cfg.dynamic.next"), new byte[40]);
+
+    ZooCfg config = zoo(("dataDir=/a\ndynamicConfigFile=" + dynamic).getBytes(UTF_8));
+
+    assertEquals(1, config.report().warnings().size());
+    assertTrue(config.report().warnings().get(0).startsWith(next + ": the proposed"));
+  }
+
+  @Test
   void theTextForAdministratorsHidesSecretsInEveryForm() throws IOException {
     String text = "dataDir=/a\nclientPort=1\nexport ssl.keyStore.password＝sec\\\n  ret2\n";
 
