@@ -7,6 +7,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.metrics.Version;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,9 @@ public final class Castellan {
       run(CommandLine.parse(words.subList(1, words.size())));
     } catch (ConfigException e) {
       System.err.println(e.getMessage());
+      System.exit(EXIT_CONFIG);
+    } catch (InvalidPathException e) {
+      System.err.println("castellan: " + ConfigException.describe(e));
       System.exit(EXIT_CONFIG);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -201,6 +205,9 @@ public final class Castellan {
   }
 
   private static void tell(Logger log, @Nullable Path file, KeyReport report) {
+    for (String line : report.warnings()) {
+      log.warn("{}", line);
+    }
     for (String line : report.unknown()) {
       log.warn("{}: {}", file, line);
     }

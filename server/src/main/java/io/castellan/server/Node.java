@@ -6,6 +6,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.controller.ChrootProbe;
 import io.castellan.server.kafka.controller.MembershipException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -152,7 +153,7 @@ public final class Node implements AutoCloseable {
 
   private KafkaBroker broker(BrokerConfig config, Runnable onDisksLost) throws Exception {
     return KafkaBroker.start(
-        config,
+        ChrootProbe.settle(config, transport -> way(transport, config.zooKeeper())),
         transport -> way(transport, config.zooKeeper()),
         Clock.SYSTEM,
         Node::onFailure,
