@@ -116,7 +116,7 @@ class SameFilesTest {
       if (log.getFileName().toString().matches("(sent|kept)-.*")) {
         for (Path file : list(log)) {
           String name = file.getFileName().toString();
-          if (!name.equals("partition.metadata") && !name.equals("castellan.mark")) {
+          if (!name.equals("partition.metadata") && !name.startsWith("castellan.")) {
             found.put(log.getFileName() + "/" + name, Files.readAllBytes(file));
           }
         }

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 
 /**
  * What happens to names: they are made, changed and removed so that a crash leaves either the old
@@ -18,7 +19,22 @@ public final class Directories {
    * Makes sure that what has been created, renamed or deleted in a directory is so after a crash.
    */
   public static void force(Path directory) {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    changeAndForce(directory, () -> {});
+  }
+
+  /**
+   * Opens the directory before the change, so that a lack of file descriptors leaves everything as
+   * it was.
+   */
+  private static void changeAndForce(Path directory, Runnable change) {
+    FileChannel opened;
+    try {
+      opened = FileChannel.open(directory, StandardOpenOption.READ);
+    } catch (IOException e) {
+      throw StorageException.failed("force directory", directory, e);
+    }
+    try (FileChannel channel = opened) {
+      change.run();
       channel.force(true);
     } catch (IOException e) {
       throw StorageException.broken("force directory", directory, e);
@@ -42,12 +58,16 @@ public final class Directories {
    * Gives a file another name, in place of a file that may have that name, and forces the change.
    */
   public static void rename(Path from, Path to) {
-    try {
-      Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException e) {
-      throw StorageException.failed("rename " + from + " to", to, e);
-    }
-    forceParent(to);
+    changeAndForce(
+        Objects.requireNonNull(to.toAbsolutePath().getParent()),
+        () -> {
+          try {
+            Files.move(
+                from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+          } catch (IOException e) {
+            throw StorageException.failed("rename " + from + " to", to, e);
+          }
+        });
   }
 
   /** Deletes a file, if it exists, and forces the change. Returns whether it did. */

@@ -28,7 +28,7 @@ public class StorageException extends RuntimeException {
     this.full = full;
   }
 
-  /** For subclasses: a failure that is not transient. */
+  /** For subclasses: a failure that is not for lack of a resource. */
   protected StorageException(String message, @Nullable Path path, @Nullable Throwable cause) {
     this(message, path, cause, false);
   }
@@ -47,14 +47,18 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * An operation has failed after which nobody knows what is on the disk, whatever the reason: it
-   * never counts as {@linkplain #isFull full}.
+   * An operation has failed after which nobody knows what is on the disk, even if the disk is only
+   * full. It counts as {@link #isFull} only if the file could not be opened for lack of
+   * descriptors.
    *
    * @param action what was tried, such as {@code force}
    */
   public static StorageException broken(String action, Path path, IOException cause) {
     return new StorageException(
-        "cannot " + action + " " + path + ": " + reason(cause), path, cause, false);
+        "cannot " + action + " " + path + ": " + reason(cause),
+        path,
+        cause,
+        isForWantOfDescriptors(cause));
   }
 
   /**
@@ -95,6 +99,13 @@ public class StorageException extends RuntimeException {
   /** Returns whether a file or directory does not exist, which says nothing about the disk. */
   public boolean isMissing() {
     return getCause() instanceof NoSuchFileException;
+  }
+
+  /**
+   * Returns whether the operation may succeed later: it is {@link #isFull} or {@link #isMissing}.
+   */
+  public boolean isRetriable() {
+    return full || isMissing();
   }
 
   /**

@@ -53,14 +53,15 @@ final class AbortedTxnIndex {
             new AbortedTxn(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
         boolean ascends =
             loaded.isEmpty() || txn.lastOffset() > loaded.get(loaded.size() - 1).lastOffset();
-        if (version < VERSION || txn.firstOffset() > txn.lastOffset() || !ascends) {
+        boolean zeroed = txn.lastOffset() == 0 && txn.lastStableOffset() == 0;
+        if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascends || zeroed) {
           return false;
         }
         loaded.add(txn);
       }
       entries = List.copyOf(loaded);
       room = new AbortedTxn[0];
-      return !bytes.hasRemaining();
+      return !bytes.hasRemaining() && !loaded.isEmpty(); // the file is created with its first entry
     } catch (NoSuchFileException e) {
       return true;
     } catch (IOException e) {

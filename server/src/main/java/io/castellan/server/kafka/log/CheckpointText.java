@@ -47,7 +47,7 @@ final class CheckpointText {
     String[] lines = text.split("\n", -1);
     if (lines.length < 2 || !lines[0].trim().equals(VERSION)) {
       throw StorageException.corrupt(
-          path, "version: " + lines[0].trim() + " (expected: " + VERSION + ")");
+          path, "version: " + excerpt(lines[0].trim()) + " (expected: " + VERSION + ")");
     }
     long count = number(lines[1].trim(), path);
     List<String[]> split = new ArrayList<>();
@@ -58,7 +58,8 @@ final class CheckpointText {
       String[] parts = lines[i].trim().split("\\s+");
       if (parts.length != fields) {
         throw StorageException.corrupt(
-            path, "line " + (i + 1) + ": " + lines[i] + " (expected: " + fields + " fields)");
+            path,
+            "line " + (i + 1) + ": " + excerpt(lines[i]) + " (expected: " + fields + " fields)");
       }
       split.add(parts);
     }
@@ -73,7 +74,12 @@ final class CheckpointText {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw StorageException.corrupt(path, "number: " + text + " (expected: an integer)");
+      throw StorageException.corrupt(path, "number: " + excerpt(text) + " (expected: an integer)");
     }
+  }
+
+  /** Returns the beginning of text from a damaged file, fit for a log line. */
+  static String excerpt(String text) {
+    return text.substring(0, Math.min(text.length(), 80)).replaceAll("[^ -~]", "?");
   }
 }

@@ -3,9 +3,13 @@ package io.castellan.server.kafka.log;
 import io.castellan.server.storage.Checkpoint;
 import io.castellan.server.storage.Directories;
 import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The file that says of a log directory that all its logs were closed in an orderly way. */
 final class CleanShutdown {
+  private static final Logger log = LoggerFactory.getLogger(CleanShutdown.class);
+
   private static final String FILE = ".kafka_cleanshutdown";
 
   /**
@@ -22,8 +26,16 @@ final class CleanShutdown {
 
   private CleanShutdown() {}
 
+  /** Apache Kafka before 3.7 leaves the file empty; later releases write JSON. */
   static boolean isMarked(Path directory) {
-    return file(directory).read() != null;
+    String text = file(directory).read();
+    if (text != null && !text.isEmpty() && !text.startsWith("{")) {
+      log.warn(
+          "Clean shutdown file is damaged; recovering the logs as after a crash file={}",
+          file(directory).path());
+      return false;
+    }
+    return text != null;
   }
 
   /** Whether it is marked, and records may be lacking all the same. */

@@ -49,7 +49,8 @@ public final class FlushTask implements Runnable {
     }
   }
 
-  boolean isDone() {
+  /** Returns whether everything was forced. */
+  public boolean isDone() {
     return done;
   }
 

@@ -5,12 +5,17 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.netty.buffer.ByteBuf;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Takes what a leader has sent: offsets and epochs stand, a batch that is cut short is left away.
  * Owned by the partition's lane.
  */
 final class FollowerAppend {
+  private static final Logger LOG = LoggerFactory.getLogger(FollowerAppend.class);
+
   private final PartitionLog log;
   private final LeaderAppend.Writer writer;
   private final Records records = new Records();
@@ -33,6 +38,16 @@ final class FollowerAppend {
       return AppendResult.refused(ErrorCode.CORRUPT_MESSAGE, fetched.problem(), logStartOffset);
     }
     if (fetched.firstOffset() >= 0 && fetched.firstOffset() < logEndOffset) {
+      log.logger()
+          .log(
+              LOG,
+              Level.INFO,
+              "Deleting the log to follow the leader, whose first batch begins earlier",
+              log.topicPartition(),
+              "fromOffset={} untilOffset={} newStartOffset={}",
+              logStartOffset,
+              logEndOffset,
+              fetched.firstOffset());
       log.truncateFullyAndStartAt(fetched.firstOffset(), nowMs);
     }
     try {

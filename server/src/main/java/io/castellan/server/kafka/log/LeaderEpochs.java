@@ -1,16 +1,22 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.storage.Checkpoint;
 import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Which leader epochs have written which part of a log (KIP-101, KIP-279): the file {@code
  * leader-epoch-checkpoint}. Owned by the partition's lane.
  */
 public final class LeaderEpochs {
+  private static final Logger log = LoggerFactory.getLogger(LeaderEpochs.class);
+
   /** The file's name. */
   public static final String FILE = "leader-epoch-checkpoint";
 
@@ -37,10 +43,58 @@ public final class LeaderEpochs {
     this.entries = List.copyOf(entries);
   }
 
-  /** Reads the file of a partition's directory; a missing one is empty. */
+  /** Reads the file of a partition's directory; a missing or damaged one is empty. */
   static LeaderEpochs open(Path directory) {
     Checkpoint checkpoint = new Checkpoint(directory.resolve(FILE));
-    return new LeaderEpochs(checkpoint, read(checkpoint));
+    try {
+      return new LeaderEpochs(checkpoint, read(checkpoint));
+    } catch (StorageException damaged) {
+      if (damaged.getCause() != null) {
+        throw damaged;
+      }
+      log.warn(
+          "Leader epoch checkpoint is damaged; rebuilding it from the log reason={}",
+          damaged.getMessage());
+      SegmentFiles.delete(checkpoint.path());
+      return new LeaderEpochs(checkpoint, List.of());
+    }
+  }
+
+  /**
+   * Rebuilds the entries from the batch headers. A segment is skipped if the next one begins in the
+   * epoch in which it begins itself.
+   */
+  void rebuild(List<Segment> segments) {
+    clear();
+    for (int i = 0; i < segments.size(); i++) {
+      Segment segment = segments.get(i);
+      int nextEpoch = i + 1 < segments.size() ? firstEpoch(segments.get(i + 1)) : UNDEFINED_EPOCH;
+      BatchCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      try {
+        while ((nextEpoch < 0 || latestEpoch() < nextEpoch) && cursor.next()) {
+          assign(cursor.leaderEpoch(), cursor.baseOffset());
+        }
+      } catch (InvalidRecordException e) {
+        log.warn(
+            "Skipped the rest of a damaged segment while rebuilding leader epochs reason={}",
+            e.getMessage());
+      }
+      segment.closeFiles();
+    }
+  }
+
+  private static int firstEpoch(Segment segment) {
+    BatchCursor cursor = segment.cursor(0, segment.sizeInBytes());
+    try {
+      return cursor.next() ? cursor.leaderEpoch() : UNDEFINED_EPOCH;
+    } catch (InvalidRecordException damaged) {
+      return UNDEFINED_EPOCH;
+    }
+  }
+
+  /** Has the file written again if someone has deleted it. */
+  void checkFile() {
+    dirty |= !entries.isEmpty() && Files.notExists(checkpoint.path());
   }
 
   /** Those of a log without records, in a directory without the file. */

@@ -6,14 +6,20 @@ import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -77,19 +83,38 @@ public final class LogDirectory implements AutoCloseable {
   private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
   private Map<TopicPartition, Long> writtenCleaned;
 
+  /** The high watermarks of logs that had records, and whose directories were gone at the start. */
+  private final Map<TopicPartition, Long> vanished = new TreeMap<>();
+
+  /** The checkpoints that could not be parsed at the start. */
+  private final Set<String> damaged = new HashSet<>();
+
+  /** Device and inode of the directory; null where the file system has none. */
+  private final @Nullable Object fileKey;
+
+  private volatile @Nullable MetaProperties knownMeta;
+
+  /** The checkpoints that this process has read or written. */
+  private final Set<String> expected = ConcurrentHashMap.newKeySet();
+
   private LogDirectory(Path path, DirectoryLock lock) {
     this.path = path;
     this.lock = lock;
+    this.fileKey = fileKey(path);
     Set<String> names = names();
-    this.knowsRecoveryPoints =
-        names.contains(RECOVERY_POINTS) || names.stream().noneMatch(LogDirectory::isLog);
-    this.recoveryPoints = read(RECOVERY_POINTS, names);
-    this.logStarts = read(LOG_STARTS, names);
-    this.cleaned = read(CLEANED, names);
-    this.writtenCleaned = Map.copyOf(cleaned);
-    this.highWatermarks = read(HIGH_WATERMARKS, names);
+    boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
     this.clean = CleanShutdown.isMarked(path);
-    this.cutShort = !clean && MachineStart.hasChanged(path);
+    this.recoveryPoints = read(RECOVERY_POINTS, names, hasLogs);
+    this.knowsRecoveryPoints =
+        !hasLogs || (names.contains(RECOVERY_POINTS) && !damaged.contains(RECOVERY_POINTS));
+    this.logStarts = read(LOG_STARTS, names, hasLogs);
+    this.cleaned = read(CLEANED, names, hasLogs);
+    this.writtenCleaned = Map.copyOf(cleaned);
+    this.highWatermarks = read(HIGH_WATERMARKS, names, hasLogs);
+    this.cutShort =
+        !clean
+            && (MachineStart.hasChanged(path)
+                || (hasLogs && MachineStart.isUnknown() && !MachineStart.isMarked(path)));
     this.doubted = cutShort || CleanShutdown.isDoubted(path);
     if (doubted) {
       LOG.warn(
@@ -106,14 +131,46 @@ public final class LogDirectory implements AutoCloseable {
    * file, too: the last process was killed before it could, and if this one were, a new log of such
    * a name would lose its first records.
    */
-  private Map<TopicPartition, Long> read(String checkpoint, Set<String> names) {
+  private Map<TopicPartition, Long> read(String checkpoint, Set<String> names, boolean hasLogs) {
     OffsetCheckpoint file = new OffsetCheckpoint(path.resolve(checkpoint));
-    Map<TopicPartition, Long> all = new ConcurrentHashMap<>(file.read());
+    Map<TopicPartition, Long> all = new ConcurrentHashMap<>();
+    try {
+      all.putAll(file.read());
+      if (names.contains(checkpoint)) {
+        expected.add(checkpoint);
+      }
+    } catch (StorageException unreadable) {
+      if (unreadable.getCause() != null) {
+        throw unreadable;
+      }
+      damaged.add(checkpoint);
+      LOG.warn(
+          "Checkpoint is damaged and is rebuilt; {} reason={}",
+          consequence(checkpoint),
+          unreadable.getMessage());
+      SegmentFiles.delete(path.resolve(checkpoint));
+    }
+    // A clean shutdown writes an entry for every log into these two.
+    boolean complete = checkpoint.equals(RECOVERY_POINTS) || checkpoint.equals(HIGH_WATERMARKS);
+    boolean lost =
+        complete ? all.isEmpty() : checkpoint.equals(LOG_STARTS) && !names.contains(checkpoint);
+    if (lost
+        && hasLogs
+        && !damaged.contains(checkpoint)
+        && (clean || (checkpoint.equals(RECOVERY_POINTS) && !names.contains(checkpoint)))) {
+      LOG.warn(
+          "Checkpoint is missing or empty and is rebuilt; {} file={}",
+          consequence(checkpoint),
+          path.resolve(checkpoint));
+    }
     Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
     present.keySet().removeIf(partition -> !names.contains(partition.toString()));
+    if (checkpoint.equals(HIGH_WATERMARKS) && present.size() < all.size()) {
+      findVanished(all, names);
+    }
     // A new directory has the one of recovery points at once: so it is known when it was lost.
     boolean begun = !checkpoint.equals(RECOVERY_POINTS) || names.contains(checkpoint);
-    if (present.size() < all.size() || (!begun && knowsRecoveryPoints)) {
+    if (present.size() < all.size() || (!begun && !hasLogs)) {
       try {
         file.write(present);
       } catch (StorageException failed) {
@@ -124,6 +181,90 @@ public final class LogDirectory implements AutoCloseable {
       }
     }
     return present;
+  }
+
+  private static String consequence(String checkpoint) {
+    return switch (checkpoint) {
+      case RECOVERY_POINTS -> "after a crash every segment is read";
+      case LOG_STARTS ->
+          "records that DeleteRecords removed from the oldest segment of a log can be read again, so repeat that request if it matters";
+      case CLEANED -> "compacted logs are compacted from their start";
+      default ->
+          "consumers see the records of a replicated partition once its replicas have reported";
+    };
+  }
+
+  /** A log that this broker has deleted or set aside is still there under a longer name. */
+  private void findVanished(Map<TopicPartition, Long> offsets, Set<String> names) {
+    Set<String> known = new HashSet<>(names);
+    for (String name : names) {
+      if (PartitionDirectoryName.parse(name).state() != PartitionDirectoryName.State.LIVE
+          && name.contains(".")) {
+        known.add(name.substring(0, name.lastIndexOf('.')));
+      }
+    }
+    offsets.forEach(
+        (partition, offset) -> {
+          if (offset > 0 && !known.contains(partition.toString())) {
+            vanished.put(partition, offset);
+          }
+        });
+  }
+
+  /**
+   * Returns the logs that had records and were gone at the start, with their last high watermarks.
+   */
+  public Map<TopicPartition, Long> vanished() {
+    return Collections.unmodifiableMap(vanished);
+  }
+
+  private static @Nullable Object fileKey(Path directory) {
+    try {
+      return Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+    } catch (IOException e) {
+      throw StorageException.failed("read the attributes of", directory, e);
+    }
+  }
+
+  /**
+   * Returns whether the path still leads to the directory that was opened. Then a missing file was
+   * deleted; otherwise the directory was removed or its volume unmounted. Any thread.
+   */
+  public boolean isInPlace() {
+    try {
+      return Objects.equals(fileKey, fileKey(path));
+    } catch (StorageException gone) {
+      return false;
+    }
+  }
+
+  /** Returns whether someone has deleted a checkpoint since it was read or written. */
+  public boolean isCheckpointMissing() {
+    return Stream.of(RECOVERY_POINTS, LOG_STARTS, HIGH_WATERMARKS, CLEANED)
+        .anyMatch(name -> expected.contains(name) && Files.notExists(path.resolve(name)));
+  }
+
+  /** Writes {@code meta.properties} again if someone has deleted it since it was read. */
+  public void restoreMeta(long nowMs) {
+    MetaProperties known = knownMeta;
+    if (known != null && Files.notExists(path.resolve(MetaProperties.FILE)) && isInPlace()) {
+      known.write(path, nowMs);
+      LOG.warn(
+          "File was deleted while the server was running; wrote it again file={}",
+          path.resolve(MetaProperties.FILE));
+    }
+  }
+
+  private void write(String checkpoint, Map<TopicPartition, Long> offsets) {
+    if (!isInPlace()) {
+      throw StorageException.failed(
+          "find",
+          path,
+          new NoSuchFileException(
+              path.toString(), null, "the directory was removed or its volume unmounted"));
+    }
+    new OffsetCheckpoint(path.resolve(checkpoint)).write(offsets);
+    expected.add(checkpoint);
   }
 
   private Set<String> names() {
@@ -214,7 +355,11 @@ public final class LogDirectory implements AutoCloseable {
 
   /** Whose it is; null if nobody has said yet. */
   public @Nullable MetaProperties meta() {
-    return MetaProperties.read(path);
+    MetaProperties meta = MetaProperties.read(path);
+    if (meta != null) {
+      knownMeta = meta;
+    }
+    return meta;
   }
 
   /**
@@ -223,8 +368,10 @@ public final class LogDirectory implements AutoCloseable {
    */
   public void writeMeta(int brokerId, String clusterId, long nowMs) {
     MetaProperties present = meta();
-    new MetaProperties(brokerId, clusterId, present == null ? Map.of() : present.others())
-        .write(path, nowMs);
+    MetaProperties meta =
+        new MetaProperties(brokerId, clusterId, present == null ? Map.of() : present.others());
+    meta.write(path, nowMs);
+    knownMeta = meta;
   }
 
   /** The partitions that have a log here. */
@@ -241,7 +388,7 @@ public final class LogDirectory implements AutoCloseable {
           }
         }
         case FUTURE -> LOG.info("move of a log not ended directory={}", directory);
-        case STRAY -> LOG.warn("stray log left alone directory={}", directory);
+        case STRAY -> LOG.debug("stray log left alone directory={}", directory);
         case DELETING, FOREIGN -> LOG.debug("directory passed over directory={}", directory);
       }
     }
@@ -262,13 +409,35 @@ public final class LogDirectory implements AutoCloseable {
     return found;
   }
 
-  /** Queues what an earlier process had begun to delete. */
+  /**
+   * Queues what an earlier process had begun to delete, and names the stray logs, which are kept.
+   */
   public void resumeDeletions(DeletionQueue deletions, long dueMs) {
+    List<String> deleting = new ArrayList<>();
+    List<String> stray = new ArrayList<>();
     for (Path directory : directories()) {
-      if (PartitionDirectoryName.parse(directory.getFileName().toString()).state()
-          == PartitionDirectoryName.State.DELETING) {
+      String name = directory.getFileName().toString();
+      PartitionDirectoryName.State state = PartitionDirectoryName.parse(name).state();
+      if (state == PartitionDirectoryName.State.DELETING) {
         deletions.add(dueMs, () -> deleteTree(directory));
+        deleting.add(name);
+      } else if (state == PartitionDirectoryName.State.STRAY) {
+        stray.add(name);
       }
+    }
+    if (!deleting.isEmpty()) {
+      LOG.info(
+          "Deleting directories that were marked for deletion before the restart directory={} count={} examples={}",
+          path,
+          deleting.size(),
+          deleting.stream().limit(10).toList());
+    }
+    if (!stray.isEmpty()) {
+      LOG.warn(
+          "Stray logs are neither served nor deleted; remove them when their records are not needed directory={} count={} examples={}",
+          path,
+          stray.size(),
+          stray.stream().limit(10).toList());
     }
   }
 
@@ -322,7 +491,9 @@ public final class LogDirectory implements AutoCloseable {
                     recoveryPoints.getOrDefault(topicPartition, -1L),
                     logStarts.getOrDefault(topicPartition, 0L),
                     highWatermarks.getOrDefault(topicPartition, -1L),
-                    knowsRecoveryPoints ? cleanedUntil : Long.MAX_VALUE),
+                    knowsRecoveryPoints && !damaged.contains(CLEANED)
+                        ? cleanedUntil
+                        : Long.MAX_VALUE),
                 progress,
                 nowMs),
             config,
@@ -488,8 +659,23 @@ public final class LogDirectory implements AutoCloseable {
     Path from = log.directory();
     Path to =
         path.resolve(PartitionDirectoryName.deleting(log.topicPartition(), UUID.randomUUID()));
-    Directories.rename(from, to);
-    deletions.add(nowMs + log.config().fileDeleteDelayMs(), () -> deleteTree(to));
+    if (!Files.notExists(from)) {
+      Directories.rename(from, to);
+      deletions.add(nowMs + log.config().fileDeleteDelayMs(), () -> deleteTree(to));
+    }
+  }
+
+  /**
+   * Closes a log and renames its directory so that it is kept but never opened. Returns the new
+   * path.
+   */
+  public Path setAside(PartitionLog log) {
+    Path to = path.resolve(PartitionDirectoryName.stray(log.topicPartition(), UUID.randomUUID()));
+    log.end();
+    Directories.rename(log.directory(), to);
+    log.abandon();
+    forgetPositions(log.topicPartition());
+    return to;
   }
 
   /** Deletes the directory of a partition whose log is not open. */
@@ -518,8 +704,8 @@ public final class LogDirectory implements AutoCloseable {
     }
     keepUnopened(recoveryPoints, points);
     keepUnopened(logStarts, starts);
-    new OffsetCheckpoint(path.resolve(RECOVERY_POINTS)).write(points);
-    new OffsetCheckpoint(path.resolve(LOG_STARTS)).write(starts);
+    write(RECOVERY_POINTS, points);
+    write(LOG_STARTS, starts);
   }
 
   /** Replaces the checkpoint of compactions; on disk when this returns. */
@@ -532,8 +718,9 @@ public final class LogDirectory implements AutoCloseable {
     }
     keepUnopened(cleaned, offsets);
     // Compactions are rare, and most logs have none: an idle broker leaves its disks alone.
-    if (!offsets.equals(writtenCleaned)) {
-      new OffsetCheckpoint(path.resolve(CLEANED)).write(offsets);
+    if (!offsets.equals(writtenCleaned)
+        || (expected.contains(CLEANED) && Files.notExists(path.resolve(CLEANED)))) {
+      write(CLEANED, offsets);
       writtenCleaned = offsets;
     }
   }
@@ -545,7 +732,7 @@ public final class LogDirectory implements AutoCloseable {
       offsets.put(log.topicPartition(), log.highWatermark());
     }
     keepUnopened(highWatermarks, offsets);
-    new OffsetCheckpoint(path.resolve(HIGH_WATERMARKS)).write(offsets);
+    write(HIGH_WATERMARKS, offsets);
   }
 
   /**

@@ -76,6 +76,7 @@ public final class LogRecovery {
       Path directory,
       List<Segment> segments,
       LeaderEpochs epochs,
+      TxnIndexList txnIndexes,
       ProducerStates producers,
       long logStartOffset,
       long logEndOffset,
@@ -90,12 +91,16 @@ public final class LogRecovery {
   private final long nowMs;
   private final List<Segment> segments = new ArrayList<>();
   private final LeaderEpochs epochs;
+  private final TxnIndexList txnIndexes;
 
   /** What the log remembers of its producers at its end; null if it was not read up to there. */
   private @Nullable ProducerStates producersAtEnd;
 
   /** Whether that goes on from what the last process remembered. */
   private boolean resumed;
+
+  /** Whether every batch of the log was read. */
+  private boolean readFromStart;
 
   private LogRecovery(
       TopicPartition topicPartition,
@@ -111,6 +116,7 @@ public final class LogRecovery {
     this.progress = progress;
     this.nowMs = nowMs;
     this.epochs = LeaderEpochs.open(directory);
+    this.txnIndexes = TxnIndexList.read(directory);
   }
 
   /**
@@ -148,6 +154,7 @@ public final class LogRecovery {
         directory,
         List.of(Segment.ofNewLog(directory, nowMs)),
         LeaderEpochs.none(directory),
+        TxnIndexList.none(directory),
         new ProducerStates(topicPartition.toString()),
         0,
         0,
@@ -169,7 +176,15 @@ public final class LogRecovery {
               ? Segment.ofNewLog(directory, nowMs)
               : Segment.create(directory, checkpoints.logStartOffset, 0, nowMs));
     }
+    boolean epochsMissing = epochs.entries().isEmpty();
     long end = checkpoints.clean ? openClean() : recover();
+    if (epochsMissing && !resumed && !readFromStart && hasEpochs()) {
+      LOG.warn(
+          "Leader epoch checkpoint is missing or empty; rebuilding it from the log partition={}",
+          topicPartition);
+      epochs.rebuild(segments);
+      writeEpochs();
+    }
     if (end < checkpoints.logStartOffset) {
       end = startOver();
     }
@@ -188,11 +203,48 @@ public final class LogRecovery {
         directory,
         List.copyOf(segments),
         epochs,
+        txnIndexes,
         producers,
         logStart,
         end,
         recoveryPoint,
         highWatermark);
+  }
+
+  /**
+   * Returns whether the newest batches have a leader epoch; those before message format 2 do not.
+   */
+  private boolean hasEpochs() {
+    for (int i = segments.size() - 1; i >= 0; i--) {
+      if (segments.get(i).sizeInBytes() > 0) {
+        BatchCursor cursor = segments.get(i).cursorFromLastEntry();
+        int epoch = LeaderEpochs.UNDEFINED_EPOCH;
+        try {
+          while (cursor.next()) {
+            epoch = cursor.leaderEpoch();
+          }
+        } catch (InvalidRecordException damaged) {
+          return true;
+        }
+        return epoch >= 0;
+      }
+    }
+    return false;
+  }
+
+  private void writeEpochs() {
+    try {
+      epochs.writeIfDirty();
+    } catch (StorageException failed) {
+      if (!failed.isFull()) { // else the next flush writes them
+        throw failed;
+      }
+    }
+  }
+
+  private boolean loadIndexes(int number) {
+    Segment segment = segments.get(number);
+    return segment.loadIndexes(nextBase(number)) && !txnIndexes.isLost(segment);
   }
 
   /** The producers at the end of the log, without those that are of before its start only. */
@@ -230,7 +282,7 @@ public final class LogRecovery {
    */
   private boolean goesOnAt(Segment segment, long offset) {
     BatchCursor cursor =
-        checkpoints.clean && segment.loadIndexes()
+        checkpoints.clean && segment.loadIndexes(Long.MAX_VALUE)
             ? segment.cursorFrom(offset - 1)
             : segment.cursor(0, segment.sizeInBytes());
     long end = -1;
@@ -254,7 +306,7 @@ public final class LogRecovery {
   private long openClean() {
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
-      if (!segment.loadIndexes()) {
+      if (!loadIndexes(i)) {
         LOG.warn("index missing or damaged, making it anew segment={}", segment.path());
         long end = recover(i, i + 1);
         if (i == segments.size() - 1) {
@@ -275,6 +327,10 @@ public final class LogRecovery {
     } catch (InvalidRecordException e) {
       return recover(segments.size() - 1);
     }
+    if (cursor.end() == active.sizeInBytes() && !active.indexes().endBefore(end)) {
+      LOG.warn("index missing or damaged, making it anew segment={}", active.path());
+      return recover(segments.size() - 1);
+    }
     // Left cleanly, and yet torn: whoever wrote that file did not end it.
     return cursor.end() == active.sizeInBytes() ? end : recover(segments.size() - 1);
   }
@@ -286,7 +342,7 @@ public final class LogRecovery {
       first--;
     }
     for (int i = 0; i < first; i++) {
-      if (!segments.get(i).loadIndexes()) {
+      if (!loadIndexes(i)) {
         LOG.warn("index missing or damaged, making it anew segment={}", segments.get(i).path());
         recover(i, i + 1);
       }
@@ -319,6 +375,9 @@ public final class LogRecovery {
     mark.producers().forEach(replayed::restore);
     producersAtEnd = replayed;
     resumed = true;
+    if (checkpoints.recoveryPoint < mark.offset()) {
+      active.verifyLater(Math.max(checkpoints.recoveryPoint, active.baseOffset()), position);
+    }
     return read(last, position, mark.offset(), replayed);
   }
 
@@ -327,11 +386,14 @@ public final class LogRecovery {
    * the log has changed since: it was cut by a process that knows no marks, and goes on with
    * records of a later epoch.
    */
-  private static int positionOf(RecoveryMark mark, Segment active) {
+  private int positionOf(RecoveryMark mark, Segment active) {
     SegmentIndexes indexes = active.indexes();
     if (mark.offset() <= active.baseOffset()
         || !active.hasFiles()
-        || !indexes.load(active.sizeInBytes())) {
+        || !indexes.load(active.sizeInBytes())
+        || txnIndexes.isLost(active)
+        || !indexes.endBefore(mark.offset() + active.sizeInBytes()) // a generous bound for garbage
+        || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
     }
     indexes.truncateTo(mark.offset());
@@ -388,6 +450,7 @@ public final class LogRecovery {
     }
     if (until == all.length) {
       producersAtEnd = replayed;
+      readFromStart = first == 0;
     }
     return end;
   }
@@ -527,7 +590,8 @@ public final class LogRecovery {
               + "; records follow in "
               + sound
               + " at position "
-              + soundAt);
+              + soundAt
+              + ". If another replica is in sync, move this partition's directory away and restart to copy it from there; otherwise restore the file, or truncate it at the damage and delete the later segments");
     }
     LOG.warn(
         "torn tail cut file={} position={} bytes={} offset={} problem=\"{}\"",

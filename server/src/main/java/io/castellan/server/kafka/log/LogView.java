@@ -190,9 +190,11 @@ public final class LogView {
     } catch (SegmentGoneException e) {
       // Deleted, or compacted, after this view was sampled: only the newest one can tell which.
       LogView newest = latest.get();
-      return newest == this
-          ? LogRead.CLOSED
-          : newest.read(offset, maxBytes, isolation, wholeFirstBatch, mayWait);
+      if (newest != this) {
+        return newest.read(offset, maxBytes, isolation, wholeFirstBatch, mayWait);
+      }
+      segments[0].reportProblem(); // unless the log is closed, someone else has deleted a file
+      return LogRead.CLOSED;
     }
   }
 
@@ -211,7 +213,7 @@ public final class LogView {
       LogSlice slice = null;
       try {
         int from = mayWait ? searchFrom(i, offset) : searchAtHandFrom(i, offset);
-        if (from == Warmth.UNKNOWN) {
+        if (from == Warmth.UNKNOWN || (!mayWait && isUnverified(segment, from))) {
           return null;
         }
         slice = slice(i, from, offset, maxBytes, limit, wholeFirstBatch);
@@ -227,6 +229,11 @@ public final class LogView {
       // one.
     }
     return LogRead.NOTHING;
+  }
+
+  private static boolean isUnverified(Segment segment, int position) {
+    Verification pending = segment.verification();
+    return pending != null && pending.isPendingAt(position);
   }
 
   /** The position of a batch that is not after the one with an offset. */
@@ -288,6 +295,10 @@ public final class LogView {
     if (size < firstBytes) {
       // A part of a batch is of no use to anybody (KIP-74).
       size = wholeFirstBatch ? firstBytes : 0;
+    }
+    Verification pending = segment.verification();
+    if (pending != null) {
+      size = pending.validBytes(position, size);
     }
     segment.holdOpen();
     return new LogSlice(this, segment, position, size);
@@ -360,8 +371,19 @@ public final class LogView {
       return firstAtOrAfter(timestamp);
     } catch (SegmentGoneException e) {
       LogView newest = latest.get();
-      return newest == this ? null : newest.offsetForTimestamp(timestamp);
+      return newest == this ? goneFromNewest(e) : newest.offsetForTimestamp(timestamp);
     }
+  }
+
+  /** A closed log has no records. In an open one a file was deleted, and "none" would be wrong. */
+  private @Nullable FoundOffset goneFromNewest(SegmentGoneException gone) {
+    Segment active = segments[segments.length - 1];
+    if (!active.retain()) {
+      return null;
+    }
+    active.release();
+    active.reportProblem();
+    throw gone;
   }
 
   private @Nullable FoundOffset firstAtOrAfter(long timestamp) {
@@ -400,7 +422,7 @@ public final class LogView {
           : searchSegment(largest, timestamp, segments[largest].baseOffset());
     } catch (SegmentGoneException e) {
       LogView newest = latest.get();
-      return newest == this ? null : newest.offsetOfMaxTimestamp();
+      return newest == this ? goneFromNewest(e) : newest.offsetOfMaxTimestamp();
     }
   }
 

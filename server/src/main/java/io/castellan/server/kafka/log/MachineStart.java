@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * writes.
  *
  * <p>Linux gives each start of a machine an id, and a file in every log directory keeps the one of
- * the last broker's until that has closed its logs. Where there is no such id, no machine is known
- * to have gone down. Deleting the file has the next start believe the same. Other reasons why
- * records may be lacking are told by a text in its place that is no id.
+ * the last broker's until that has closed its logs. Where there is no such id, each process makes
+ * one up, so that every unclean stop counts as a power loss. Other reasons why records may be
+ * lacking are told by a text in its place that is no id.
  */
 public final class MachineStart {
   private static final Logger log = LoggerFactory.getLogger(MachineStart.class);
@@ -29,7 +30,9 @@ public final class MachineStart {
   /** In place of an id: no start of a machine has it. */
   private static final String NO_ID = "records may be lacking";
 
-  private static final String ID = read();
+  private static final String UNKNOWN = "no boot id: ";
+
+  private static final String ID = read(BOOT_ID);
 
   private MachineStart() {}
 
@@ -39,8 +42,17 @@ public final class MachineStart {
    */
   static boolean hasChanged(Path directory) {
     String before = file(directory).read();
-    String now = id();
-    return before != null && !now.isEmpty() && !before.equals(now);
+    return before != null && !before.equals(id());
+  }
+
+  /** Returns whether a reboot cannot be told from a restart of the process. */
+  static boolean isUnknown() {
+    return ID.startsWith(UNKNOWN);
+  }
+
+  /** Returns whether a directory says under which start of the machine it was last used. */
+  static boolean isMarked(Path directory) {
+    return file(directory).read() != null;
   }
 
   /**
@@ -54,7 +66,7 @@ public final class MachineStart {
     String now = id();
     try {
       String before = file(directory).read();
-      if (!now.isEmpty() && !now.equals(before)) {
+      if (!now.equals(before)) {
         for (Path one : unseen) {
           if (before != null && file(one).read() == null) {
             file(one).write(before);
@@ -79,10 +91,8 @@ public final class MachineStart {
       Files.writeString(file, NO_ID);
     } catch (IOException failed) {
       log.warn(
-          "cannot write {}; unless the machine is started anew before the next broker is, delete"
-              + " the files {} in the logs beside it reason={}",
+          "Cannot record that the directory may have lost writes. The next start verifies its unflushed batches in the background file={} reason={}",
           file,
-          RecoveryMark.FILE,
           failed.toString());
     }
   }
@@ -96,16 +106,18 @@ public final class MachineStart {
     return new Checkpoint(directory.resolve(MARK));
   }
 
-  /** The id of this start of the machine, empty if there is none. */
+  /** The id of this start of the machine, or of this process if there is none. */
   static String id() {
     return ID;
   }
 
-  private static String read() {
+  static String read(Path bootId) {
+    String id;
     try {
-      return Files.isReadable(BOOT_ID) ? Files.readString(BOOT_ID).strip() : "";
+      id = Files.readString(bootId).strip();
     } catch (IOException unreadable) {
-      return "";
+      id = "";
     }
+    return id.isEmpty() ? UNKNOWN + UUID.randomUUID() : id;
   }
 }

@@ -43,9 +43,12 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
     try {
       properties.load(new StringReader(text));
     } catch (IOException | IllegalArgumentException e) {
-      throw StorageException.corrupt(file, "not a properties file: " + e.getMessage());
+      throw damaged(file, "not a properties file: " + e.getMessage());
     }
     String version = properties.getProperty(VERSION, "").trim();
+    if (version.isEmpty()) {
+      throw damaged(file, "no version line");
+    }
     if (!version.equals("0")) {
       throw StorageException.corrupt(
           file, "version: " + version + " (expected: 0, a broker on ZooKeeper)");
@@ -58,6 +61,18 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
     }
     return new MetaProperties(
         brokerId(properties, file), properties.getProperty(CLUSTER_ID), others);
+  }
+
+  /**
+   * Not rebuilt, since only this file keeps a broker from serving another broker's or cluster's
+   * logs.
+   */
+  private static StorageException damaged(Path file, String problem) {
+    return StorageException.corrupt(
+        file,
+        "the file is empty or damaged ("
+            + problem
+            + "). Check that broker.id is set to the id that this directory was used with and that zookeeper.connect names its cluster, then delete the file; it is written again at the next start");
   }
 
   private static int brokerId(Properties properties, Path file) {

@@ -36,9 +36,14 @@ final class OffsetIndex extends SparseIndex {
     int position = last.getInt(4);
     lastOffset = baseOffset + relative;
     return relative >= 0
-        && position >= 0
+        && position > 0
         && position < logBytes
         && (count == 1 || relative > entry(0).getInt(0));
+  }
+
+  /** The offset of the last entry, or -1. */
+  long lastOffset() {
+    return lastOffset;
   }
 
   /** Appends an entry unless its offset is already there. */

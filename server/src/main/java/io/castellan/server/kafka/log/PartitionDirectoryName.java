@@ -22,7 +22,7 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
     DELETING,
     /** {@code topic-3.<32 hex>-future}: a log that is being copied here from another directory. */
     FUTURE,
-    /** {@code topic-3.<32 hex>-stray}: set aside by a stock broker, for people to look at. */
+    /** {@code topic-3.<32 hex>-stray}: set aside for the operator to look at. */
     STRAY,
     /** A directory of another kind, that is left alone. */
     FOREIGN
@@ -70,8 +70,16 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
    * become too long.
    */
   static String deleting(TopicPartition partition, UUID unique) {
-    String suffix =
-        "-" + partition.partition() + "." + unique.toString().replace("-", "") + "-delete";
+    return marked(partition, unique, "-delete");
+  }
+
+  /** The name under which a log of another topic with the same name is kept. */
+  static String stray(TopicPartition partition, UUID unique) {
+    return marked(partition, unique, "-stray");
+  }
+
+  private static String marked(TopicPartition partition, UUID unique, String mark) {
+    String suffix = "-" + partition.partition() + "." + unique.toString().replace("-", "") + mark;
     int room = MAX_LENGTH - suffix.length();
     String topic = partition.topic();
     return (topic.length() <= room ? topic : topic.substring(0, room)) + suffix;

@@ -8,10 +8,16 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The log of one partition: a directory of segments, appended at the end, cut at the start.
@@ -26,16 +32,21 @@ import org.jspecify.annotations.Nullable;
  * {@code flush.ms} demand, or a roll leads to; otherwise replication is what protects from the loss
  * of a machine, as in stock.
  *
- * <p>Wrong records are answered with a value. A {@link StorageException} means that the files
- * cannot be trusted any more: the owner takes the whole log directory offline.
+ * <p>Wrong records are answered with a value. After a {@linkplain StorageException#isRetriable
+ * retriable} {@link StorageException} the log is consistent and stays in use. Any other means that
+ * the files cannot be trusted any more.
  */
 public final class PartitionLog {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionLog.class);
+  private static final long WARNING_INTERVAL_MS = 6 * 3_600_000;
+
   private final TopicPartition topicPartition;
   private final Runnable ownerCheck;
   private final Records records = new Records();
   private final ProducerStates producers;
   private final Path directory;
   private final LeaderEpochs epochs;
+  private final TxnIndexList txnIndexes;
   private final SegmentList segments;
   private final Durability durability;
   private final TxnGuards guards = new TxnGuards();
@@ -44,7 +55,24 @@ public final class PartitionLog {
   private LogConfig config;
   private final LogOffsets offsets;
   private final RollAge rollAge;
+  private final long checkpointedHighWatermark;
+  private LogOwner owner = LogOwner.NONE;
   private boolean staged;
+
+  /** Whether indexes and producer state still describe records that a truncation has removed. */
+  private boolean truncationPending;
+
+  /** Whether a repair has changed the segments, and the result is not on disk yet. */
+  private boolean repairPending;
+
+  /** Whether a segment may still have a {@link Verification}. */
+  private boolean verifying;
+
+  /** The log end offset when the active segment's file was last seen in the directory. */
+  private long checkedEnd;
+
+  private long nextRetentionWarningMs;
+
   private volatile boolean closed;
   private volatile LogView view;
   private volatile @Nullable PartitionLog successor;
@@ -58,6 +86,7 @@ public final class PartitionLog {
     this.ownerCheck = ownerCheck;
     this.segments = new SegmentList(directory, opened.segments(), deletions);
     this.epochs = opened.epochs();
+    this.txnIndexes = opened.txnIndexes();
     this.durability = new Durability(directory, epochs, opened.recoveryPoint());
     this.producers = opened.producers();
     this.leaderAppend = new LeaderAppend(producers, guards, this::stage);
@@ -65,6 +94,9 @@ public final class PartitionLog {
     this.offsets =
         new LogOffsets(opened.logStartOffset(), opened.logEndOffset(), opened.highWatermark());
     this.rollAge = new RollAge(topicPartition, config);
+    this.checkpointedHighWatermark = opened.highWatermark();
+    this.verifying = segments.active().verification() != null;
+    this.checkedEnd = offsets.end;
     producers.onHighWatermark(offsets.highWatermark);
     this.view =
         offsets.view(segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
@@ -106,6 +138,19 @@ public final class PartitionLog {
     segments.countIn(all);
   }
 
+  /** Sets the partition that the log serves. */
+  public void ownedBy(LogOwner partition) {
+    owner = partition;
+  }
+
+  /**
+   * The high watermark that the checkpoint had when the log was opened. Above the log's end it
+   * proves a loss.
+   */
+  public long checkpointedHighWatermark() {
+    return checkpointedHighWatermark;
+  }
+
   /** Takes another configuration. */
   public void updateConfig(LogConfig newConfig) {
     ownerCheck.run();
@@ -120,7 +165,31 @@ public final class PartitionLog {
 
   /** The offset up to which everything is on disk: what a recovery need not look at. */
   public long recoveryPoint() {
-    return durability.recoveryPoint();
+    Verification pending = pendingVerification();
+    return Math.min(
+        durability.recoveryPoint(), pending == null ? Long.MAX_VALUE : pending.fromOffset());
+  }
+
+  /**
+   * Returns the check of the batches that recovery has skipped, to be run on another thread; null
+   * if there is none.
+   */
+  public @Nullable Verification pendingVerification() {
+    if (verifying) {
+      for (Segment segment : segments.array()) {
+        Verification pending = segment.verification();
+        if (pending != null) {
+          return pending;
+        }
+      }
+      verifying = false;
+    }
+    return null;
+  }
+
+  /** Returns where lines about this log go. */
+  PartitionLogger logger() {
+    return owner.logger();
   }
 
   /** The offset up to which consumers see. */
@@ -144,7 +213,7 @@ public final class PartitionLog {
     boolean named = offsets.start <= segments.first().baseOffset();
     return new LogDirectory.Positions(
         topicPartition,
-        durability.recoveryPoint(),
+        recoveryPoint(),
         named ? -1 : offsets.start,
         offsets.highWatermark,
         offsets.cleanedUntil);
@@ -157,7 +226,7 @@ public final class PartitionLog {
    * @return the offset at which the epoch begins
    */
   public long becomeLeader(int leaderEpoch) {
-    own();
+    commitIfStaged();
     epochs.assign(leaderEpoch, offsets.end);
     guards.clear();
     publish();
@@ -195,9 +264,10 @@ public final class PartitionLog {
       ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin, @Nullable TxnGuard guard) {
     ownerCheck.run();
     try {
+      finishTruncation();
       return judgeAndStage(buffer, leaderEpoch, nowMs, origin, guard);
     } catch (StorageException e) {
-      throw e.isFull() ? undone(e) : e;
+      throw e.isRetriable() ? undone(e) : e;
     }
   }
 
@@ -215,6 +285,9 @@ public final class PartitionLog {
   private void stage(ByteBuf batches, long nextOffset, TimestampOffset largest, long nowMs) {
     int index = batches.readerIndex();
     int bytes = batches.readableBytes();
+    if (!segments.active().isOpen()) {
+      openActive();
+    }
     if (segments
         .active()
         .mustRoll(config, rollAge.ms(), bytes, largest.timestamp(), nextOffset - 1, nowMs)) {
@@ -222,6 +295,7 @@ public final class PartitionLog {
     }
     Segment active = segments.writable(config);
     if (!staged) {
+      active.holdOpen(); // before anything has to be undone
       staged = true;
       offsets.lastAppendPosition = active.sizeInBytes();
       offsets.lastAppendOffset = offsets.end;
@@ -230,6 +304,17 @@ public final class PartitionLog {
     durability.onAppend(nextOffset - offsets.end, nowMs);
     offsets.end = nextOffset;
     applyEffects(active, batches, index, bytes);
+  }
+
+  private void openActive() {
+    try {
+      segments.writable(config).holdOpen();
+    } catch (StorageException e) {
+      if (!e.isMissing()) {
+        throw e;
+      }
+      repair();
+    }
   }
 
   /**
@@ -269,16 +354,28 @@ public final class PartitionLog {
       staged = false;
       long from = offsets.lastAppendOffset;
       int epoch = epochs.latestEpoch();
-      segments.active().unstage(offsets.lastAppendPosition, from);
+      segments.active().unstage(offsets.lastAppendPosition);
       cutTo(from);
       epochs.assign(epoch, from); // that of a leader without records of its own has gone too
       publish();
+      try {
+        finishTruncation();
+      } catch (StorageException again) {
+        if (!again.isRetriable()) {
+          throw again;
+        }
+      }
     }
     return full;
   }
 
   /** How everything begins that changes the log otherwise: what is staged comes before it. */
   private void own() {
+    commitIfStaged();
+    finishTruncation();
+  }
+
+  private void commitIfStaged() {
     ownerCheck.run();
     if (staged) {
       commitStaged();
@@ -315,6 +412,7 @@ public final class PartitionLog {
    */
   public void roll(long nowMs) {
     own();
+    checkActiveSegment();
     Segment active = segments.active();
     if (active.sizeInBytes() == 0 && active.baseOffset() == offsets.end) {
       return;
@@ -328,13 +426,26 @@ public final class PartitionLog {
     publish();
   }
 
+  /** Continues the log at a later offset, as the copy of a log that ends with a gap must. */
+  public void skipTo(long offset, long nowMs) {
+    own();
+    if (offset > offsets.end) {
+      durability.seal(segments.active(), offsets.end, config);
+      segments.add(offset, config, nowMs);
+      durability.onNamesChanged();
+      offsets.end = offset;
+      offsets.lastAppendOffset = -1;
+      publish();
+    }
+  }
+
   /**
    * Moves the high watermark, within the log.
    *
    * @return whether it has changed
    */
   public boolean updateHighWatermark(long offset) {
-    own();
+    commitIfStaged();
     long bounded = offsets.bounded(offset);
     if (bounded == offsets.highWatermark) {
       return false;
@@ -360,7 +471,9 @@ public final class PartitionLog {
       offsets.start = offset;
       epochs.truncateFromStart(offset);
       publish();
-      deleteOldest(Retention.countBeforeStart(segments.array(), offsets.start), nowMs);
+      int count = Retention.countBeforeStart(segments.array(), offsets.start);
+      logDeletion(count, Retention.BEFORE_START);
+      deleteOldest(count, nowMs);
     }
     return ErrorCode.NONE;
   }
@@ -376,15 +489,130 @@ public final class PartitionLog {
     int count =
         Retention.count(
             segments.array(), config, offsets.start, offsets.highWatermark, offsets.end, nowMs);
+    if (count > 0) {
+      logDeletion(count, Retention.reason(segments.array(), count, config, offsets.start, nowMs));
+    }
     if (count == segments.count()) {
       // Never without a segment. The next one needs room, which the others make.
       deleteOldest(count - 1, nowMs);
       roll(nowMs);
-      deleteOldest(1, nowMs);
+      deleteOldest(segments.count() - 1, nowMs);
     } else {
       deleteOldest(count, nowMs);
     }
+    warnIfRetentionIsBlocked(nowMs);
     return count;
+  }
+
+  private void logDeletion(int count, String reason) {
+    if (count > 0) {
+      Segment[] all = segments.array();
+      owner
+          .logger()
+          .log(
+              LOG,
+              Level.INFO,
+              "Deleting segments",
+              topicPartition,
+              "reason=[{}] segments={} bytes={} fromOffset={} untilOffset={}",
+              reason,
+              count,
+              Arrays.stream(all, 0, count).mapToLong(Segment::sizeInBytes).sum(),
+              all[0].baseOffset(),
+              segments.endOf(all[count - 1], offsets.end));
+    }
+  }
+
+  private void warnIfRetentionIsBlocked(long nowMs) {
+    Segment oldest = segments.first();
+    if (nowMs >= nextRetentionWarningMs
+        && Retention.isBlockedByFutureTimestamp(oldest, config, nowMs)) {
+      nextRetentionWarningMs = nowMs + WARNING_INTERVAL_MS;
+      owner
+          .logger()
+          .log(
+              LOG,
+              Level.WARN,
+              "Retention by time is blocked by a record timestamp in the future. Delete the records before nextSegmentOffset with kafka-delete-records.sh, or set retention.bytes; message.timestamp.after.max.ms rejects such records",
+              topicPartition,
+              "timestamp={} offset={} nextSegmentOffset={} segments={} bytes={}",
+              Instant.ofEpochMilli(oldest.maxTimestamp().timestamp()),
+              oldest.maxTimestamp().offset(),
+              segments.endOf(oldest, offsets.end),
+              segments.count(),
+              view.sizeInBytes());
+    }
+  }
+
+  /** Returns whether {@link #checkAppendedFile} has anything to do. */
+  public boolean hasUncheckedAppends() {
+    return checkedEnd != offsets.end || repairPending || truncationPending;
+  }
+
+  /**
+   * Repairs the log if the file that appends go to has been deleted, and retries unfinished work.
+   */
+  public void checkAppendedFile() {
+    if (repairPending || segments.active().isLogMissing()) {
+      repair();
+    }
+    own();
+    checkedEnd = offsets.end;
+  }
+
+  /** Repairs the log if the active segment, or another one that is open, has been deleted. */
+  public void checkOpenFiles() {
+    if (Arrays.stream(segments.array())
+        .anyMatch(segment -> segment.isDamaged() || (segment.isOpen() && segment.isLogMissing()))) {
+      repair();
+    }
+    checkActiveSegment();
+  }
+
+  private void checkActiveSegment() {
+    Segment active = segments.active();
+    if (active.isLogMissing()
+        || active.isIndexMissing()
+        || (!active.hasFiles() && Files.notExists(directory))) {
+      repair();
+    }
+  }
+
+  /**
+   * Looks at every file, and repairs what someone has deleted or a {@link Verification} has found
+   * damaged; see {@link LogRepair}. May take long.
+   */
+  public void repair() {
+    commitIfStaged();
+    if (Files.notExists(directory)
+        || Arrays.stream(segments.array())
+            .anyMatch(
+                segment ->
+                    segment.isDamaged() || segment.isLogMissing() || segment.isIndexMissing())) {
+      new LogRepair(this, segments, owner, this::onSegmentsRepaired).run();
+      repairPending = true;
+    }
+    if (repairPending) {
+      finishTruncation();
+      // No recovery may replay across a gap, or take it for the trace of a power loss.
+      durability.onTruncate(offsets.end);
+      if (offsets.end > 0) {
+        durability.onSnapshot(ProducerSnapshot.write(directory, offsets.end, producers, false));
+      }
+      epochs.checkFile();
+      flush();
+      repairPending = false;
+      owner.onRepaired();
+    }
+  }
+
+  private void onSegmentsRepaired() {
+    repairPending = true;
+    offsets.start = Math.max(offsets.start, segments.first().baseOffset());
+    offsets.highWatermark = offsets.bounded(offsets.highWatermark);
+    offsets.lastAppendOffset = -1;
+    epochs.truncateFromStart(offsets.start);
+    publish();
   }
 
   /** What a compaction has to leave of the producers that the log remembers. */
@@ -471,28 +699,52 @@ public final class PartitionLog {
       publish();
       return;
     }
+    repair();
     if (offset < segments.first().baseOffset()) {
       truncateFullyAndStartAt(offset, nowMs);
       return;
     }
+    // Files are opened before anything changes, since that can fail for a while.
+    Segment last = segments.floor(offset);
+    BatchCursor first = last.find(offset, last.sizeInBytes());
+    long end =
+        first == null ? offset : Math.min(offset, Math.max(offsets.start, first.baseOffset()));
     List<Segment> gone = segments.dropAfter(offset);
     SegmentList.markDeleted(gone); // from the end on: a kill must leave no gap
-    long end = segments.active().cutAt(offset, offsets.start);
+    if (first != null) {
+      last.truncateLog(first.position());
+    }
     offsets.cutAt(end);
     cutTo(end);
-    publish();
     segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
+    try {
+      finishTruncation();
+    } finally {
+      publish();
+    }
     epochs.writeIfDirty();
   }
 
-  /** The segments end at an offset now, and so does everything else. */
+  /** The segments end at an offset now. Opens no file; {@link #finishTruncation} does the rest. */
   private void cutTo(long offset) {
     durability.onTruncate(offset);
     offsets.endAt(offset);
     epochs.truncateFromEnd(offset);
-    ProducerSnapshot.deleteAbove(directory, offset);
-    new ProducerReplay(directory, segments.array()).rebuild(producers, offsets.start, offset);
-    producers.onHighWatermark(offsets.highWatermark);
+    truncationPending = true;
+  }
+
+  /** The part of a truncation that opens files. Until it has succeeded, nothing is appended. */
+  private void finishTruncation() {
+    if (truncationPending) {
+      segments.active().truncateIndexes(offsets.end);
+      ProducerSnapshot.deleteAbove(directory, offsets.end);
+      ProducerStates replayed = new ProducerStates(topicPartition.toString());
+      new ProducerReplay(directory, segments.array()).rebuild(replayed, offsets.start, offsets.end);
+      producers.replaceWith(replayed);
+      producers.onHighWatermark(offsets.highWatermark);
+      truncationPending = false;
+      publish();
+    }
   }
 
   /**
@@ -508,10 +760,10 @@ public final class PartitionLog {
     offsets.highWatermark = offset;
     producers.clear();
     epochs.clear();
-    epochs.writeIfDirty();
-    ProducerSnapshot.deleteAbove(directory, -1);
     publish();
     segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
+    epochs.writeIfDirty();
+    ProducerSnapshot.deleteAbove(directory, -1);
   }
 
   /** Forces everything that has been appended. May take long. */
@@ -546,6 +798,7 @@ public final class PartitionLog {
   /** Has a recovery after a kill read no more than so much; false if it would not anyway. */
   public boolean mark(int mostBytes) {
     own();
+    txnIndexes.update(segments.array());
     return durability.mark(segments.active(), offsets.end, producers, mostBytes);
   }
 
@@ -571,7 +824,10 @@ public final class PartitionLog {
 
   /** What {@link #close} writes and forces; to be tried again if there was no room for it. */
   void end() {
-    own();
+    commitIfStaged();
+    checkActiveSegment();
+    finishTruncation();
+    txnIndexes.update(segments.array());
     if (segments.active().seal()) {
       durability.onSealed();
     }

@@ -28,7 +28,10 @@ public final class PartitionMetadata {
         || !lines[0].trim().equals(VERSION_LINE)
         || !lines[1].startsWith(TOPIC_ID)) {
       throw StorageException.corrupt(
-          file, "content: " + text.replace('\n', '|') + " (expected: version: 0|topic_id: <id>)");
+          file,
+          "content: "
+              + CheckpointText.excerpt(text.replace('\n', '|'))
+              + " (expected: version: 0|topic_id: <id>)");
     }
     try {
       return Uuid.parse(lines[1].substring(TOPIC_ID.length()).trim());

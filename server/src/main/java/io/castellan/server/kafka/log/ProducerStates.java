@@ -316,6 +316,14 @@ final class ProducerStates {
     endedTxns.clear();
   }
 
+  /** Takes over the state of another instance, which must not be used afterwards. */
+  void replaceWith(ProducerStates other) {
+    clear();
+    producers.putAll(other.producers);
+    openTxns.putAll(other.openTxns);
+    endedTxns.putAll(other.endedTxns);
+  }
+
   /** The last record of each producer, by producer id. */
   Map<Long, LastRecord> lastRecords() {
     Map<Long, LastRecord> last = new HashMap<>();

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * Where the recovery of a log's last segment may begin if its broker was killed while the machine
  * ran on, and what the log remembered there: the file {@code castellan.mark}. It is never forced,
  * and counts only during the same start of the machine, whose id it holds: then all that had been
- * written before it is there.
+ * written before it should be there. A volume can lose unflushed pages without a reboot, so the
+ * skipped batches are checked after the start; see {@link Verification}.
  *
  * <pre>
  * crc uint32 (CRC-32C over what follows), version int16 = 0, machineStart utf, offset int64,
@@ -108,16 +109,18 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
       CRC32C crc = new CRC32C();
       crc.update(bytes, CRC_BYTES, Math.max(0, bytes.length - CRC_BYTES));
       DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-      boolean counts =
-          in.readInt() == (int) crc.getValue()
-              && in.readShort() == VERSION
-              && in.readUTF().equals(machineStart)
-              && !machineStart.isEmpty();
+      if (in.readInt() != (int) crc.getValue()) {
+        throw new IOException("wrong checksum");
+      }
+      boolean counts = in.readShort() == VERSION && in.readUTF().equals(machineStart);
       return counts ? decode(in) : null;
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException | IndexOutOfBoundsException e) {
-      log.warn("mark passed over file={} reason={}", path, e.toString());
+      log.warn(
+          "Recovery mark is damaged; reading the whole segment instead file={} reason={}",
+          path,
+          e.toString());
       return null;
     }
   }

@@ -8,6 +8,12 @@ package io.castellan.server.kafka.log;
  * and not to delete, age and size do not count: what lies before the log's start goes all the same.
  */
 final class Retention {
+  /** The reason for deleting segments that end before the log start offset. */
+  static final String BEFORE_START = "below the log start offset";
+
+  /** A timestamp no further ahead than this is not worth a warning. */
+  private static final long CLOCK_SKEW_MS = 10 * 60_000;
+
   private Retention() {}
 
   /**
@@ -29,6 +35,28 @@ final class Retention {
       count--;
     }
     return count;
+  }
+
+  /** Names the rule by which {@link #count} lets so many segments go. */
+  static String reason(
+      Segment[] segments, int count, LogConfig config, long logStartOffset, long nowMs) {
+    if (countBeforeStart(segments, logStartOffset) >= count) {
+      return BEFORE_START;
+    }
+    return countByAge(segments, config, nowMs) >= count
+        ? "retention.ms=" + config.retentionMs()
+        : "retention.bytes=" + config.retentionBytes();
+  }
+
+  /**
+   * Returns whether the oldest segment was written more than {@code retention.ms} ago, and is kept,
+   * with all segments after it, only because of a timestamp in the future.
+   */
+  static boolean isBlockedByFutureTimestamp(Segment oldest, LogConfig config, long nowMs) {
+    return config.cleanupDelete()
+        && config.retentionMs() >= 0
+        && oldest.maxTimestamp().timestamp() > nowMs + CLOCK_SKEW_MS
+        && nowMs - oldest.lastModifiedMs() > config.retentionMs();
   }
 
   /** How many segments lie before the log's start. */

@@ -45,6 +45,9 @@ public final class Segment {
   /** Whether its files have yet to be made; they are with the first record. */
   private volatile boolean unmade;
 
+  /** The batches that recovery has skipped; null if there are none. */
+  private volatile @Nullable Verification verification;
+
   private boolean sealed;
 
   /** Whether something was cut off since it was last sealed. */
@@ -121,12 +124,85 @@ public final class Segment {
   /**
    * Takes the indexes from their files.
    *
-   * @return false if one is missing or cannot be right; then {@link LogRecovery} makes them anew
+   * @param endOffset no record of the segment has this offset or a larger one
+   * @return false if one is missing or cannot be right; then {@link LogRecovery} rebuilds them
    */
-  boolean loadIndexes() {
-    boolean sane = unmade || indexes.load(size);
+  boolean loadIndexes(long endOffset) {
+    boolean sane =
+        unmade || (indexes.load(size) && indexes.endBefore(endOffset) && !lacksTimestamps());
     sealed |= sane;
     return sane;
+  }
+
+  /**
+   * Returns whether the time index is empty or zeroed although records have timestamps. Retention
+   * would take a zeroed one for records of 1970, and delete them.
+   */
+  boolean lacksTimestamps() {
+    long claimed = maxTimestamp().timestamp();
+    if (claimed > 0 || size == 0) {
+      return false;
+    }
+    BatchCursor cursor = cursor(0, size);
+    try {
+      return cursor.next() && cursor.maxTimestamp() > claimed;
+    } catch (InvalidRecordException damaged) {
+      return true;
+    }
+  }
+
+  /**
+   * Returns a segment that is to take this one's place, with empty indexes whose names have a
+   * suffix.
+   */
+  Segment replacement(Path logFile, int bytes, String suffix) {
+    return new Segment(logFile, baseOffset, suffix, bytes, createdMs);
+  }
+
+  /** Gives the files of a {@link #replacement} their proper names, the log file last. */
+  void takeNames() {
+    indexes.renameTo(directory(), "");
+    path = SegmentFiles.rename(path, SegmentFiles.path(directory(), baseOffset, SegmentFiles.LOG));
+  }
+
+  long createdMs() {
+    return createdMs;
+  }
+
+  boolean isOpen() {
+    return file.get() != null;
+  }
+
+  /** Returns whether someone has deleted its log file. */
+  boolean isLogMissing() {
+    return !unmade && Files.notExists(path);
+  }
+
+  /** Returns whether someone has deleted one of its indexes. */
+  boolean isIndexMissing() {
+    return !unmade && indexes.isFileMissing();
+  }
+
+  /** Returns whether its {@link Verification} has found a damaged batch. */
+  boolean isDamaged() {
+    Verification pending = verification();
+    return pending != null && pending.isDamaged();
+  }
+
+  /** Asks the owner to {@linkplain PartitionLog#repair repair} the log. Any thread. */
+  void reportProblem() {
+    openFiles.onProblem(directory());
+  }
+
+  /** Returns the check of the batches that recovery has skipped; null once all are valid. */
+  @Nullable Verification verification() {
+    Verification pending = verification;
+    return pending == null || pending.isDone() ? null : pending;
+  }
+
+  /** Recovery has skipped the batches from an offset up to a position. */
+  void verifyLater(long fromOffset, int until) {
+    verification = new Verification(this, fromOffset, positionOf(fromOffset), until);
   }
 
   /** All of its indexes; what changes them is for the owner. */
@@ -234,6 +310,10 @@ public final class Segment {
    */
   boolean closeFiles() {
     AppendFile open = file.get();
+    if (open != null && !sealed && isLogMissing()) {
+      reportProblem(); // the open file is the only copy of acknowledged records
+      return false;
+    }
     if ((open != null && !open.isIdle()) || !holders.exclude()) {
       return holders.isEmpty(); // then its last holder closes them
     }
@@ -362,12 +442,13 @@ public final class Segment {
   }
 
   /**
-   * Gives up what is staged; the segment ends at a position again, with the entries up to there.
+   * Gives up what is staged; the segment ends at a position again. {@link #truncateIndexes} comes
+   * next.
    */
-  void unstage(int position, long offset) {
+  void unstage(int position) {
     if (!unmade) {
       file().unstage();
-      truncateTo(position, offset);
+      truncateLog(position);
     }
   }
 
@@ -508,7 +589,10 @@ public final class Segment {
     return findFrom(positionOf(offset), offset, until);
   }
 
-  /** As {@link #find}, from the start of a batch that is not after the one looked for. */
+  /**
+   * As {@link #find}, from the start of a batch that is not after the one looked for. If a damaged
+   * index has given another position, the search is repeated from the start of the segment.
+   */
   @Nullable BatchCursor findFrom(int from, long offset, int until) {
     if (from >= until) {
       return null;
@@ -518,24 +602,16 @@ public final class Segment {
       while (cursor.next()) {
         if (cursor.lastOffset() >= offset) {
           boolean overshot = cursor.position() == from && cursor.baseOffset() > offset;
-          return overshot && isIndexed(from, offset) ? findFrom(0, offset, until) : cursor;
+          return overshot && from > 0 ? findFrom(0, offset, until) : cursor;
         }
       }
-      return cursor.end() < until && isIndexed(from, offset) ? findFrom(0, offset, until) : null;
+      return cursor.end() < until && from > 0 ? findFrom(0, offset, until) : null;
     } catch (InvalidRecordException e) {
-      if (isIndexed(from, offset)) {
+      if (from > 0) {
         return findFrom(0, offset, until);
       }
       throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
     }
-  }
-
-  /**
-   * Whether a search began at an index entry. If such a search goes wrong, the entry may be
-   * damaged, and the search is repeated from the start of the segment.
-   */
-  private boolean isIndexed(int position, long offset) {
-    return position > 0 && position == positionOf(offset);
   }
 
   /** Cuts what is not a batch off the end. The indexes know nothing of it. */
@@ -545,34 +621,28 @@ public final class Segment {
     cut = true;
   }
 
-  /**
-   * Cuts everything from an offset on, and returns where the log ends then. A batch that spans the
-   * offset goes as a whole, but for what lies before the log's start.
-   */
-  long cutAt(long offset, long logStart) {
-    BatchCursor first = find(offset, size);
-    if (first == null) {
-      return offset;
-    }
-    long end = Math.min(offset, Math.max(logStart, first.baseOffset()));
-    truncateTo(first.position(), end);
-    return end;
-  }
-
-  /**
-   * Cuts everything from a position on, which must be the end of a batch, and the index entries of
-   * offsets from {@code offset} on.
-   */
-  void truncateTo(int position, long offset) {
+  /** Truncates the log file at the end of a batch. {@link #truncateIndexes} comes next. */
+  void truncateLog(int position) {
     file().truncate(position);
     cut |= position < size;
     size = position;
-    indexes.truncateTo(offset);
-    indexes.largestIs(TimestampSearch.largest(this));
     sealed = false;
+    Verification pending = verification;
+    if (pending != null) {
+      pending.truncateTo(position);
+    }
     if (position == 0) {
       firstTimestampKnown = false;
       firstTimestamp = -1;
+    }
+  }
+
+  /** Drops the index entries from an offset on. Can be repeated after a failure. */
+  void truncateIndexes(long offset) {
+    if (!unmade) {
+      sealed = false;
+      indexes.truncateTo(offset);
+      indexes.largestIs(TimestampSearch.largest(this));
     }
   }
 
@@ -583,7 +653,8 @@ public final class Segment {
   void renameTo(String suffix) {
     Path directory = directory();
     Path to = SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG + suffix);
-    path = unmade ? to : SegmentFiles.rename(path, to);
+    boolean gone = suffix.equals(SegmentFiles.DELETED) && isLogMissing();
+    path = unmade || gone ? to : SegmentFiles.rename(path, to);
     indexes.renameTo(directory, suffix);
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -48,6 +49,21 @@ final class SegmentIndexes {
       maxTimestamp = times.last();
     }
     return sane;
+  }
+
+  /** Returns whether every entry is of an offset before this one. */
+  boolean endBefore(long endOffset) {
+    List<AbortedTxn> aborted = txns.all();
+    return offsets.lastOffset() < endOffset
+        && (times.count() == 0 || maxTimestamp.offset() <= endOffset)
+        && (aborted.isEmpty() || aborted.get(aborted.size() - 1).lastOffset() < endOffset);
+  }
+
+  /** Returns whether a file that has entries is gone. */
+  boolean isFileMissing() {
+    return offsets.isFileMissing()
+        || times.isFileMissing()
+        || (!txns.all().isEmpty() && Files.notExists(txns.path()));
   }
 
   /**

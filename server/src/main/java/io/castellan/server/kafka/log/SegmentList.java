@@ -1,9 +1,11 @@
 package io.castellan.server.kafka.log;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The segments of a log in the order of their offsets; never none, the last is the one that grows.
@@ -62,6 +64,21 @@ final class SegmentList {
     segments[segments.length - 1] = next;
   }
 
+  /** Returns the segment that an offset belongs to, which must not be before the first one. */
+  Segment floor(long offset) {
+    int index = segments.length - 1;
+    while (segments[index].baseOffset() > offset) {
+      index--;
+    }
+    return segments[index];
+  }
+
+  /** Returns the offset after a segment of the list. */
+  long endOf(Segment segment, long logEndOffset) {
+    int next = Arrays.asList(segments).indexOf(segment) + 1;
+    return next < segments.length ? segments[next].baseOffset() : logEndOffset;
+  }
+
   /** Takes the oldest ones out of the list. */
   List<Segment> dropFirst(int count) {
     List<Segment> gone = List.of(Arrays.copyOf(segments, count));
@@ -118,6 +135,18 @@ final class SegmentList {
     System.arraycopy(segments, until, replaced, from + 1, segments.length - until);
     segments = replaced;
     return true;
+  }
+
+  /** Puts another segment in the place of one, or with null removes it. No file is touched. */
+  void substitute(Segment old, @Nullable Segment next) {
+    List<Segment> changed = new ArrayList<>(Arrays.asList(segments));
+    if (next == null) {
+      changed.remove(old);
+    } else {
+      changed.set(changed.indexOf(old), next);
+      next.countIn(openFiles);
+    }
+    segments = changed.toArray(new Segment[0]);
   }
 
   /** Renames the files of segments that are out of the list. */

@@ -97,6 +97,11 @@ abstract class SparseIndex {
     }
   }
 
+  /** Returns whether the file is gone although entries were written to it. */
+  final boolean isFileMissing() {
+    return entries.inFile > 0 && Files.notExists(path);
+  }
+
   /** How many entries there are. */
   final int count() {
     return entries.count();

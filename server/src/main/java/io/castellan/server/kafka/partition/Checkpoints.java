@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes down for the next start what the logs have come to, in the checkpoint files of each log
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * one, and its first records for those that DeleteRecords had deleted of that.
  */
 final class Checkpoints implements CheckpointRenewal {
+  private static final Logger log = LoggerFactory.getLogger(Checkpoints.class);
   private static final int RETRY_MS = 1000;
 
   private final Partitions partitions;
@@ -98,8 +101,18 @@ final class Checkpoints implements CheckpointRenewal {
     }
   }
 
+  /** Also writes the files of a directory again that someone has deleted. */
   void writeHighWatermarks() {
     for (LogDirectory directory : partitions.directories().online()) {
+      write(directory, () -> directory.restoreMeta(lane.clock().wallClockMs()));
+      if (directory.isCheckpointMissing()) {
+        log.warn(
+            "Checkpoint was deleted while the server was running; writing it again directory={}",
+            directory.path());
+        highWatermarks.remove(directory);
+        offsets.remove(directory);
+        collect(directory, all -> writeOffsets(directory, all));
+      }
       collect(directory, all -> writeHighWatermarks(directory, all));
     }
   }
@@ -156,7 +169,7 @@ final class Checkpoints implements CheckpointRenewal {
       return true;
     } catch (StorageException failed) {
       partitions.onCheckpointFailure(directory, failed);
-      return !failed.isFull();
+      return partitions.directories().isOffline(directory);
     }
   }
 

@@ -70,7 +70,11 @@ final class CleanerBoard {
       Cleanable range = Cleanable.of(partition.view(), partition.config(), nowMs);
       return range.isDue(partition.config()) ? new Pick(partition, range) : null;
     } catch (StorageException unreadable) {
-      setAside(partition, unreadable);
+      if (unreadable.isMissing()) {
+        partition.onUnreadable();
+      } else if (!unreadable.isFull()) {
+        setAside(partition, unreadable);
+      }
       return null;
     }
   }
@@ -92,7 +96,7 @@ final class CleanerBoard {
     lane.assertOwner();
     if (uncleanable.putIfAbsent(partition, String.valueOf(why.getMessage())) == null) {
       log.error(
-          "log uncleanable, no longer compacted partition={} reason={}",
+          "log uncleanable, no longer compacted until the broker restarts; it grows meanwhile partition={} reason={}",
           partition.topicPartition(),
           why.getMessage());
     }

@@ -27,7 +27,10 @@ final class DiskRoom {
   /** With less than this free it is not even tried. */
   private static final long LEAST_BYTES = 1 << 20;
 
+  private static final long DESCRIPTOR_LINE_MS = 30_000;
+
   private final Path directory;
+  private final AtomicLong nextDescriptorLineMs = new AtomicLong(Long.MIN_VALUE);
   private final AtomicBoolean full = new AtomicBoolean();
   private final AtomicLong nextTryMs = new AtomicLong();
 
@@ -37,11 +40,27 @@ final class DiskRoom {
 
   /** Something could not be written for want of room. */
   void onFull(StorageException why, long monotonicMs) {
+    if (why.isOutOfDescriptors()) {
+      onOutOfDescriptors(why, monotonicMs);
+      return;
+    }
     nextTryMs.set(monotonicMs + RETRY_MS);
     if (full.compareAndSet(false, true)) {
       log.error(
           "log directory full directory={} reason={}: produce is refused until there is room, fetch"
               + " goes on",
+          directory,
+          why.getMessage());
+    }
+  }
+
+  /** Appends to files that are open still work, so nothing is refused in advance. */
+  private void onOutOfDescriptors(StorageException why, long monotonicMs) {
+    long due = nextDescriptorLineMs.get();
+    if (monotonicMs >= due
+        && nextDescriptorLineMs.compareAndSet(due, monotonicMs + DESCRIPTOR_LINE_MS)) {
+      log.error(
+          "Out of file descriptors; operations that open a file fail and are retried. Raise the limit (ulimit -n, LimitNOFILE) or lower max.connections directory={} reason={}",
           directory,
           why.getMessage());
     }

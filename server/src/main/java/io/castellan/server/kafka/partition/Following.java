@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A partition's way along its leader's log under one epoch: cuts what the leader does not have,
@@ -154,8 +155,20 @@ final class Following implements FollowedLog {
       // A new leader begins with what it has heard itself; what readers here have seen still holds.
       log().updateHighWatermark(highWatermark);
     }
-    if (leaderStart > logStartOffset()) {
-      log().advanceLogStart(Math.min(leaderStart, highWatermark()), nowMs());
+    long start = Math.min(leaderStart, highWatermark());
+    if (start > logStartOffset()) {
+      partition
+          .logger()
+          .log(
+              logger,
+              Level.INFO,
+              "Deleting records that the leader has deleted",
+              partition.topicPartition(),
+              "leader={} fromOffset={} untilOffset={}",
+              leader,
+              logStartOffset(),
+              start);
+      log().advanceLogStart(start, nowMs());
     }
     return next();
   }

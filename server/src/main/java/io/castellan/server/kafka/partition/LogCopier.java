@@ -82,8 +82,12 @@ final class LogCopier {
     }
     LogRead read = source.read(at, PIECE_BYTES, Isolation.LOG_END, true);
     LogSlice slice = read.slice();
-    if (slice == null) {
-      // Deleted since the view was sampled: the next one tells.
+    if (read.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && !move.partition().log().isClosed()) {
+      throw StorageException.refused(
+          move.partition().log().directory(),
+          "a file was deleted during the move; start the move again");
+    }
+    if (slice == null) { // Deleted since the view was sampled: the next one tells.
       return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? 0 : NOTHING_LEFT;
     }
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());
@@ -109,6 +113,7 @@ final class LogCopier {
   boolean copyRest(LogMove move, long nowMs) {
     for (int i = 0; i < MOST_PIECES_WHILE_HELD; i++) {
       if (copySome(move, nowMs) == NOTHING_LEFT) {
+        future(move).skipTo(move.partition().view().logEndOffset(), nowMs);
         return true;
       }
     }

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -83,11 +84,34 @@ public final class LogDirectories implements AutoCloseable {
           directories.takeOffline(absolute, failed);
         }
       }
+      directories.online().forEach(directories::markVanished);
       directories.checkOnline();
       return directories;
     } catch (RuntimeException refused) {
       directories.close();
       throw refused;
+    }
+  }
+
+  /**
+   * Logs that someone deleted while the broker was down are treated like those of a replaced disk.
+   */
+  private void markVanished(LogDirectory directory) {
+    Map<TopicPartition, Long> gone = new TreeMap<>(directory.vanished());
+    gone.keySet().removeIf(places::containsKey); // moved to another directory
+    if (gone.isEmpty()) {
+      return;
+    }
+    log.warn(
+        "Partition directories that had records are missing. Replicated partitions are copied from their leaders; the others start empty unless the directories are restored while the broker is stopped directory={} count={} lastHighWatermarks={}",
+        directory.path(),
+        gone.size(),
+        gone.entrySet().stream().limit(10).toList());
+    try {
+      NewDisks.mark(directory, gone.keySet());
+      directory.distrust();
+    } catch (StorageException failed) {
+      log.warn("Cannot record which partitions are missing reason={}", failed.getMessage());
     }
   }
 
@@ -205,6 +229,13 @@ public final class LogDirectories implements AutoCloseable {
         mayLackRecords = true;
       }
       mayLackRecords |= directory.mayLackRecords();
+      if (meta == null && !isNew(directory)) {
+        log.warn(
+            "Directory has logs but no meta.properties; assuming that they are this broker's directory={} brokerId={} clusterId={}",
+            directory.path(),
+            brokerId,
+            clusterId);
+      }
       if (meta == null || meta.clusterId() == null || meta.brokerId() < 0) {
         directory.writeMeta(brokerId, clusterId, nowMs);
       }
@@ -221,11 +252,20 @@ public final class LogDirectories implements AutoCloseable {
               + meta.clusterId()
               + " (expected: "
               + clusterId
-              + ", the id in ZooKeeper: this directory is of another cluster)");
+              + ", the id in ZooKeeper: this directory is of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its dataDir: deleting this file lets the broker start, but does not bring the topics back");
     }
     if (meta != null && meta.brokerId() >= 0 && meta.brokerId() != brokerId) {
       throw StorageException.refused(
-          file, "broker.id: " + meta.brokerId() + " (expected: " + brokerId + ")");
+          file,
+          "broker.id: "
+              + meta.brokerId()
+              + " (expected: "
+              + brokerId
+              + "). This directory belongs to broker "
+              + meta.brokerId()
+              + ": set broker.id="
+              + meta.brokerId()
+              + ", or use an empty log.dirs");
     }
   }
 

@@ -27,6 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class NewDisks {
   private static final String MARK = ".castellan_new_disk";
 
+  private static final String HEADER =
+      "Delete this file to have this broker lead with empty logs what it may have lost:";
+
   private final LogDirectories directories;
   private final Map<Path, Set<String>> marked = new ConcurrentHashMap<>();
 
@@ -35,16 +38,32 @@ final class NewDisks {
   }
 
   /**
-   * Somebody uses a directory for the first time.
+   * A directory is used for the first time, or partition directories have vanished from it.
    *
    * @param assigned the partitions that may have been lost with the one before it
    */
   static void mark(LogDirectory directory, Collection<TopicPartition> assigned) {
+    Checkpoint file = new Checkpoint(directory.path().resolve(MARK));
+    String before = file.read();
     StringBuilder text =
-        new StringBuilder(
-            "Delete this file to have this broker lead with empty logs what it may have lost:\n");
+        new StringBuilder(before != null && before.startsWith(HEADER) ? before : HEADER + "\n");
     assigned.forEach(partition -> text.append(partition).append('\n'));
-    new Checkpoint(directory.path().resolve(MARK)).write(text.toString());
+    file.write(text.toString());
+  }
+
+  /** Returns whether a partition that has no log here is known to have had one. */
+  boolean wasLost(TopicPartition partition) {
+    return directories.online().stream()
+        .anyMatch(directory -> names(directory.path().resolve(MARK), partition));
+  }
+
+  /** A damaged mark may have named any partition. */
+  private boolean names(Path mark, TopicPartition partition) {
+    if (!Files.exists(mark)) {
+      return false;
+    }
+    Set<String> lines = marked.computeIfAbsent(mark, NewDisks::read);
+    return lines.contains(partition.toString()) || !lines.contains(HEADER);
   }
 
   /**
@@ -65,10 +84,7 @@ final class NewDisks {
     }
     for (LogDirectory directory : directories.online()) {
       Path mark = directory.path().resolve(MARK);
-      if (Files.exists(mark)
-          && marked
-              .computeIfAbsent(mark, NewDisks::read)
-              .contains(decision.topicPartition().toString())) {
+      if (names(mark, decision.topicPartition())) {
         if (decision.leader() == brokerId) {
           counts.onLossPrevented();
         }

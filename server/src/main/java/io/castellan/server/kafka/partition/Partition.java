@@ -7,6 +7,7 @@ import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LogConfig;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogger;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * One hosted partition: its log, its role, and who waits for it. Owned by its storage lane; every
@@ -32,6 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Partition {
   private static final String NO_ROOM = "no space left in the log directory";
+  private static final String NO_DESCRIPTORS = "the broker is out of file descriptors";
+  private static final String MISSING = "a file of the log was deleted";
   private static final String FAILED = "log directory failed";
 
   private static final Logger log = LoggerFactory.getLogger(Partition.class);
@@ -47,6 +51,7 @@ final class Partition {
   private volatile Path logDirectory;
   private volatile DiskRoom room;
   private final AckQueue acks;
+  private final ReplicaLosses losses;
   private final FetchWaiters waiters = new FetchWaiters();
   private final RecordDeletion deletion = new RecordDeletion(this);
   private final PartitionProxy proxy;
@@ -71,6 +76,12 @@ final class Partition {
 
   private volatile @Nullable LogMove move;
 
+  /** Whether {@link #config} is the topic's, and no longer the broker's defaults. */
+  private boolean configured;
+
+  private boolean markedUnassigned;
+  private boolean repairQueued;
+
   /**
    * @param brokerId this broker
    * @param storage the owner, told when {@link #commitAppends} must be called soon
@@ -79,6 +90,7 @@ final class Partition {
    * @param room whether that has any
    * @param terms towards other replicas
    * @param onDiskFailure told, on the lane, that the log's directory can no longer be trusted
+   * @param reportToController has the controller send this broker's roles again
    */
   Partition(
       int brokerId,
@@ -87,7 +99,9 @@ final class Partition {
       Path logDirectory,
       DiskRoom room,
       ReplicaTerms terms,
-      BiConsumer<PartitionLog, StorageException> onDiskFailure) {
+      BiConsumer<PartitionLog, StorageException> onDiskFailure,
+      Runnable reportToController) {
+    this.losses = new ReplicaLosses(this, storage, brokerId, reportToController);
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
     this.storage = storage;
@@ -182,6 +196,28 @@ final class Partition {
   /** The topic's id as far as it is known. */
   @Nullable Uuid topicId() {
     return identity.id();
+  }
+
+  ReplicaLosses losses() {
+    return losses;
+  }
+
+  PartitionLogger logger() {
+    return storage.logger();
+  }
+
+  /**
+   * Returns whether the topic's configuration is known. Until then retention must delete nothing.
+   */
+  boolean isConfigured() {
+    return configured;
+  }
+
+  /** Notes that no controller has assigned the log; returns false if that was noted before. */
+  boolean markUnassigned() {
+    boolean first = !markedUnassigned;
+    markedUnassigned = true;
+    return first;
   }
 
   TopicIdentity identity() {
@@ -324,7 +360,7 @@ final class Partition {
       next = step.apply(follower);
     } catch (StorageException failed) {
       onFailure(failed);
-      return failed.isFull() ? new FollowerTurn.Rest() : new FollowerTurn.End();
+      return failed.isRetriable() ? new FollowerTurn.Rest() : new FollowerTurn.End();
     }
     if (partitionLog.highWatermark() > highWatermark) {
       readableBytes = appendedBytes;
@@ -345,6 +381,7 @@ final class Partition {
     lane.assertOwner();
     partitionLog.updateConfig(newConfig);
     config = newConfig;
+    configured = true;
     onReport();
   }
 
@@ -373,7 +410,8 @@ final class Partition {
               append.origin(),
               append.guard());
     } catch (StorageException diskFailed) {
-      List<StagedAppends.Staged> lost = diskFailed.isFull() ? lostForWantOfRoom() : staged.take();
+      List<StagedAppends.Staged> lost =
+          diskFailed.isRetriable() ? lostForWantOfRoom() : staged.take();
       String why = onFailure(diskFailed);
       fail(lost, why);
       append.whenDone().accept(refused(ErrorCode.KAFKA_STORAGE_ERROR, why));
@@ -448,15 +486,52 @@ final class Partition {
   String onFailure(StorageException failed) {
     if (failed.isFull()) {
       room.onFull(failed, lane.clock().monotonicMs());
-      return NO_ROOM;
+      return failed.isOutOfDescriptors() ? NO_DESCRIPTORS : NO_ROOM;
+    }
+    if (failed.isMissing() && losses.allowsRepair()) {
+      repairSoon();
+      return MISSING;
+    }
+    if (failed.getCause() == null) {
+      // One log's content is wrong, which says nothing about the disk.
+      logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Partition is offline because its log is damaged. Restart the broker to recover it; if another replica is in sync, move the partition's directory away first",
+              topicPartition,
+              "reason={}",
+              failed.getMessage());
+      withdraw();
+      losses.onOffline();
+      return FAILED;
     }
     onDiskFailure.accept(partitionLog, failed);
     return FAILED;
   }
 
+  /** Has the log look for missing and damaged files, once for all who ask meanwhile. */
+  void repairSoon() {
+    lane.assertOwner();
+    if (!repairQueued) {
+      repairQueued = true;
+      lane.executeUnlent(
+          () -> {
+            onUpkeep(
+                PartitionLog
+                    ::repair); // a failure here queues no other; the next reader or check does
+            repairQueued = false;
+          });
+    }
+  }
+
   /** A file could not be read. Any thread. */
   void onUnreadable() {
-    lane.execute(() -> storage.testDiskOf(topicPartition));
+    lane.execute(
+        () -> {
+          storage.testDiskOf(topicPartition);
+          repairSoon();
+        });
   }
 
   private void fail(List<StagedAppends.Staged> lost, String why) {
@@ -556,7 +631,7 @@ final class Partition {
   /** Run a piece of upkeep on the log; a failing disk takes the directory offline. */
   void onUpkeep(Consumer<PartitionLog> work) {
     lane.assertOwner();
-    if (isOffline()) {
+    if (isOffline() || partitionLog.isClosed()) {
       return;
     }
     commitAppends(); // or the log would, and a failure of that would not reach who waits for them
@@ -568,7 +643,7 @@ final class Partition {
     }
   }
 
-  /** Whether the log's directory has failed. Any thread. */
+  /** Whether the log or its directory has failed. Any thread. */
   boolean isOffline() {
     return role.error() == ErrorCode.KAFKA_STORAGE_ERROR;
   }
@@ -578,13 +653,31 @@ final class Partition {
     lane.assertOwner();
     if (!isOffline()) {
       role = role.offline();
-      leadNobody();
-      followNobody();
-      fail(staged.take(), FAILED);
-      failWaiting(ErrorCode.KAFKA_STORAGE_ERROR);
-      waiters.wakeAll();
-      log.error("partition offline partition={}", topicPartition);
+      endOfflineRole();
+      logger().log(log, Level.ERROR, "partition offline", topicPartition, "");
     }
+  }
+
+  /**
+   * Stops serving at once. May be called in the middle of an append, so the rest is done after it.
+   */
+  void withdraw() {
+    role = role.offline();
+    lane.execute(
+        () -> {
+          commitAppends();
+          if (isOffline()) {
+            endOfflineRole();
+          }
+        });
+  }
+
+  private void endOfflineRole() {
+    leadNobody();
+    followNobody();
+    fail(staged.take(), FAILED);
+    failWaiting(ErrorCode.KAFKA_STORAGE_ERROR);
+    waiters.wakeAll();
   }
 
   /** This broker stops serving the partition; the log stays open for its next user. */

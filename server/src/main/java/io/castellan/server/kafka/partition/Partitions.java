@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -43,6 +45,12 @@ import org.slf4j.event.Level;
  */
 public final class Partitions implements PartitionHost, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Partitions.class);
+
+  /** The leader epoch of a StopReplica request for a topic that is being deleted. */
+  private static final int TOPIC_DELETED_EPOCH = -2;
+
+  private static final long REPORT_DELAY_MS = 200;
+  private static final long DELETION_RETRY_MS = 5_000;
 
   /**
    * What the partitions need to know.
@@ -71,6 +79,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   private final Map<LogDirectory, DiskRoom> rooms = new ConcurrentHashMap<>();
   private final DeletedLogs deletedLogs = new DeletedLogs();
   private final Set<LogDirectory> notClean = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean reportDue = new AtomicBoolean();
   private final AtomicInteger stopsUnderWay = new AtomicInteger();
   private Consumer<Partition> onServed = partition -> {};
   private volatile Runnable onRoom = () -> {};
@@ -104,8 +113,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         .refused()
         .forEach((partition, why) -> refused.put(partition, String.valueOf(why.getMessage())));
     for (Recovery.Recovered one : recovery.recovered()) {
-      one.owner()
-          .put(one.directory(), newPartition(one.owner(), one.directory(), one.partitionLog()));
+      Partition partition = newPartition(one.owner(), one.directory(), one.partitionLog());
+      one.owner().put(one.directory(), partition);
+      checkEnd(partition, one.directory());
     }
     int next = 0;
     for (LogDirectory directory : directories.online()) {
@@ -116,6 +126,44 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       }
     }
     lanes.start();
+  }
+
+  /** After a power loss the controller is told about the whole directory; here, about one log. */
+  private static void checkEnd(Partition partition, LogDirectory directory) {
+    PartitionLog opened = partition.log();
+    if (opened.logEndOffset() < opened.checkpointedHighWatermark()) {
+      partition
+          .logger()
+          .log(
+              log,
+              Level.WARN,
+              "Log ends before its last high watermark: committed records were deleted or never reached the disk. They are fetched again if another replica is in sync",
+              partition.topicPartition(),
+              "logEndOffset={} highWatermark={}",
+              opened.logEndOffset(),
+              opened.checkpointedHighWatermark());
+      if (!directory.mayLackRecords()) {
+        partition.losses().onRecordsLost(opened.logEndOffset());
+      }
+    }
+  }
+
+  /**
+   * Has the controller send this broker's roles again, once for all who ask within a moment. Any
+   * thread.
+   */
+  private void reportToController() {
+    if (reportDue.compareAndSet(false, true)) {
+      Lane lane = lanes.of(0);
+      lane.execute(
+          () ->
+              lane.schedule(
+                  REPORT_DELAY_MS,
+                  () -> {
+                    reportDue.set(false);
+                    onRoom.run();
+                  }));
+    }
   }
 
   /**
@@ -167,7 +215,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         directory.path(),
         room(directory),
         replicaTerms,
-        this::onLogFailure);
+        this::onLogFailure,
+        this::reportToController);
   }
 
   @Override
@@ -213,6 +262,12 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
     try {
       StorageLane.Hosted hosted = owner.get(topicPartition);
+      if (hosted != null && !agreeOnTopicId(hosted, decision.topicId())) {
+        if (!setAside(owner, hosted, decision)) {
+          return ErrorCode.INCONSISTENT_TOPIC_ID;
+        }
+        hosted = null;
+      }
       if (hosted == null) {
         hosted = create(owner, decision, config);
       }
@@ -222,6 +277,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       Partition partition = hosted.partition();
       if (!agreeOnTopicId(hosted, decision.topicId())) {
         return ErrorCode.INCONSISTENT_TOPIC_ID;
+      }
+      if (!partition.losses().admits(decision) || partition.isOffline()) {
+        return ErrorCode.KAFKA_STORAGE_ERROR;
       }
       if (decision.leaderEpoch() <= partition.role().leaderEpoch()) {
         table.put(partition.proxy(), decision.topicId());
@@ -242,10 +300,15 @@ public final class Partitions implements PartitionHost, AutoCloseable {
                 decision,
                 again -> onDecision(owner, again) != ErrorCode.KAFKA_STORAGE_ERROR,
                 onRoom)) {
-          log.error(
-              "partition not served until there is room partition={} reason={}",
-              topicPartition,
-              failed.getMessage());
+          owner
+              .logger()
+              .log(
+                  log,
+                  Level.ERROR,
+                  "partition not served until there is room",
+                  topicPartition,
+                  "reason={}",
+                  failed.getMessage());
         }
       } else if (failing == null || failed.getCause() == null) {
         log.error("partition not served partition={}", topicPartition, failed);
@@ -265,8 +328,15 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       why = newDisks.objection(decision, settings.brokerId(), replicaTerms.counts());
     }
     if (!why.isEmpty()) {
-      log.atLevel(decision.waitsForOtherThan(settings.brokerId()) ? Level.WARN : Level.ERROR)
-          .log("partition not served partition={} reason={}", topicPartition, why);
+      owner
+          .logger()
+          .log(
+              log,
+              decision.waitsForOtherThan(settings.brokerId()) ? Level.WARN : Level.ERROR,
+              "partition not served",
+              topicPartition,
+              "reason={}",
+              why);
       return null;
     }
     LogDirectory directory = place == null ? directories.choose(topicPartition) : place;
@@ -274,6 +344,20 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       return null;
     }
     deletedLogs.check(topicPartition, directory);
+    if (place == null
+        && !decision.isNew()
+        && decision.replicas().size() == 1
+        && newDisks.wasLost(topicPartition)) {
+      owner
+          .logger()
+          .log(
+              log,
+              Level.WARN,
+              "The directory of a partition with a single replica is missing, so its records are lost and offsets start at 0 again. To get them back, stop the broker and restore the directory, or correct log.dirs",
+              topicPartition,
+              "directory={}",
+              directory.directoryOf(topicPartition));
+    }
     boolean remembered = place == null && directory.remembers(topicPartition);
     PartitionLog created =
         directory.openLog(
@@ -302,7 +386,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     Uuid known = partition.topicId();
     if (known == null) {
       Path directory = partition.log().directory();
-      known = PartitionMetadata.read(directory);
+      known = readTopicId(partition);
       if (known == null) {
         known = topicId;
         partition.identity().write(new TopicIdFile(directory, topicId));
@@ -311,6 +395,77 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       partition.identity().is(known);
     }
     return known.equals(topicId);
+  }
+
+  /** A damaged file counts as a missing one: the controller knows the id. */
+  private static @Nullable Uuid readTopicId(Partition partition) {
+    String problem = "the file is missing";
+    try {
+      Uuid known = PartitionMetadata.read(partition.log().directory());
+      if (known != null || partition.log().logEndOffset() == 0) {
+        return known;
+      }
+    } catch (StorageException damaged) {
+      if (damaged.getCause() != null) {
+        throw damaged;
+      }
+      problem = String.valueOf(damaged.getMessage());
+    }
+    partition
+        .logger()
+        .log(
+            log,
+            Level.WARN,
+            "Rebuilding partition.metadata with the topic id from the controller",
+            partition.topicPartition(),
+            "reason={}",
+            problem);
+    return null;
+  }
+
+  /**
+   * Makes way for a topic that has the name of an earlier one whose log is still here, as after
+   * ZooKeeper lost its data. Not if this broker would then lead an existing partition with an empty
+   * log: the id in ZooKeeper may be the wrong one (KAFKA-14190).
+   *
+   * @return false if the log stays, and the partition is not served
+   */
+  private boolean setAside(StorageLane owner, StorageLane.Hosted hosted, LeaderAndIsr decision) {
+    Partition partition = hosted.partition();
+    TopicPartition topicPartition = partition.topicPartition();
+    boolean follows = decision.leader() >= 0 && decision.leader() != settings.brokerId();
+    if (table.find(topicPartition) != null || !(decision.isNew() || follows)) {
+      owner
+          .logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Partition is not served because its log has another topic id than ZooKeeper has. Stop the broker; then delete partition.metadata in the directory to keep the records, or move the directory away to start empty",
+              topicPartition,
+              "directory={} logTopicId={} topicId={}",
+              partition.log().directory(),
+              partition.topicId(),
+              decision.topicId());
+      return false;
+    }
+    partition.identity().endFile();
+    Path kept = hosted.directory().setAside(partition.log());
+    onDeleted.accept(topicPartition);
+    owner.remove(topicPartition);
+    deleteFuture(owner, topicPartition);
+    renewCheckpoints(hosted.directory());
+    owner
+        .logger()
+        .log(
+            log,
+            Level.WARN,
+            "Set aside the log of an earlier topic with the same name, as is left when ZooKeeper loses its data. The new topic starts empty; delete the directory when its records are not needed",
+            topicPartition,
+            "directory={} logTopicId={} topicId={}",
+            kept,
+            partition.topicId(),
+            decision.topicId());
+    return true;
   }
 
   private void writeTopicId(Partition partition, LogDirectory directory) {
@@ -384,12 +539,26 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       if (delete) {
         deleteFuture(owner, topicPartition);
         directories.forget(topicPartition);
-        log.info("partition deleted partition={}", topicPartition);
+        owner
+            .logger()
+            .log(
+                log,
+                Level.INFO,
+                "partition deleted",
+                topicPartition,
+                "reason=[{}] bytes={}",
+                leaderEpoch == TOPIC_DELETED_EPOCH
+                    ? "topic deleted"
+                    : "replica reassigned to another broker",
+                hosted == null ? 0 : hosted.partition().view().sizeInBytes());
       }
       return ErrorCode.NONE;
     } catch (StorageException failed) {
       if (place != null) {
         onCheckpointFailure(place, failed);
+      }
+      if (failed.isRetriable()) {
+        owner.lane().schedule(DELETION_RETRY_MS, this::reportToController); // it then asks again
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
@@ -481,8 +650,18 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
   }
 
-  /** A disk has failed: its partitions stop answering, on each lane by itself. */
+  /**
+   * A disk has failed: its partitions stop answering, on each lane by itself. A file that is
+   * missing from a directory which is still there is no such failure; the log that it belongs to is
+   * repaired.
+   */
   void onDiskFailure(LogDirectory directory, StorageException why) {
+    if (why.isMissing() && directory.isInPlace()) {
+      log.warn("File was deleted while the server was running reason={}", why.getMessage());
+      Path file = Objects.requireNonNull(why.path());
+      storage.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
+      return;
+    }
     directories.takeOffline(directory.path(), why);
     for (StorageLane owner : storage.values()) {
       owner
@@ -521,7 +700,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
                                 list.add(positions);
                                 return list;
                               }),
-                      this::onCloseFailure);
+                      this::onCloseFailure,
+                      notClean::add);
                 } finally {
                   left.countDown();
                 }
@@ -560,10 +740,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     if (directory == null) {
       return;
     }
-    if (why.isFull()) {
+    if (why.isFull() || why.getCause() == null || (why.isMissing() && directory.isInPlace())) {
       notClean.add(directory);
       log.error(
-          "log not closed for want of room, the next start recovers it partition={} reason={}",
+          "log not closed, the next start recovers it partition={} reason={}",
           failedLog.topicPartition(),
           why.getMessage());
     } else {
@@ -576,6 +756,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       return;
     }
     try {
+      directory.restoreMeta(clock.wallClockMs());
       directory.writeCheckpoints(positions);
       directory.writeHighWatermarks(positions);
       directory.writeCleaned(positions);

@@ -7,6 +7,9 @@ import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Moves the start of a partition's log forward, as DeleteRecords asks (KIP-107), and answers when
@@ -14,6 +17,7 @@ import java.util.function.BiConsumer;
  * again. Owned by the partition's lane.
  */
 final class RecordDeletion {
+  private static final Logger LOG = LoggerFactory.getLogger(RecordDeletion.class);
   private static final long NOT_MOVED = -1;
 
   /** Stands for the high watermark. */
@@ -48,6 +52,18 @@ final class RecordDeletion {
     }
     if (error == ErrorCode.NONE) {
       try {
+        if (start > log.logStartOffset() && start <= log.highWatermark()) {
+          partition
+              .logger()
+              .log(
+                  LOG,
+                  Level.INFO,
+                  "Deleting records on a DeleteRecords request",
+                  partition.topicPartition(),
+                  "fromOffset={} untilOffset={}",
+                  log.logStartOffset(),
+                  start);
+        }
         error = log.advanceLogStart(start, partition.lane().clock().wallClockMs());
         partition.onReport(); // followers that rest are told
       } catch (StorageException failed) {

@@ -158,6 +158,13 @@ final class Recovery {
                     clock.wallClockMs())));
       } catch (StorageException failed) {
         onFailure(directory, partition, failed);
+      } catch (RuntimeException unexpected) {
+        // Damaged files may break any assumption; the other logs are still opened.
+        log.error("Unexpected failure while opening a log partition={}", partition, unexpected);
+        onFailure(
+            directory,
+            partition,
+            StorageException.corrupt(directory.directoryOf(partition), unexpected.toString()));
       }
       done.incrementAndGet();
     }

@@ -5,8 +5,10 @@ import io.castellan.server.kafka.log.DeletionQueue;
 import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.OpenFiles;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogger;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +44,7 @@ final class StorageLane {
   private final ArrayDeque<Partition> staged = new ArrayDeque<>();
   private final PostponedDecisions postponed;
   private final RoleNews roleNews;
+  private final PartitionLogger logger;
   private final Supplier<CheckpointRenewal> checkpoints;
   private volatile boolean slow;
   private long slowAtNanos;
@@ -53,7 +57,8 @@ final class StorageLane {
     this.lane = lane;
     this.postponed = new PostponedDecisions(lane);
     this.roleNews = new RoleNews(lane);
-    this.openFiles = new OpenFiles(mostOpenSegments, lane);
+    this.openFiles = new OpenFiles(mostOpenSegments, lane, this::repair);
+    this.logger = new PartitionLogger(task -> lane.schedule(PartitionLogger.WINDOW_MS, task));
     this.checkpoints = checkpoints;
     lane.onDrained(this::commitAppends);
   }
@@ -74,8 +79,22 @@ final class StorageLane {
     return roleNews;
   }
 
+  PartitionLogger logger() {
+    return logger;
+  }
+
+  /** Repairs the log that a file or directory belongs to, if that log is on this lane. */
+  void repair(Path file) {
+    for (Hosted one : hosted.values()) {
+      if (file.startsWith(one.partition().log().directory())) {
+        one.partition().repairSoon();
+      }
+    }
+  }
+
   void put(LogDirectory directory, Partition partition) {
     partition.log().countIn(openFiles);
+    partition.log().ownedBy(partition.losses().in(directory));
     hosted.put(partition.topicPartition(), new Hosted(directory, partition));
   }
 
@@ -180,20 +199,26 @@ final class StorageLane {
    *
    * @param closed told of each log's directory and last positions
    * @param onFailure told of a log that could not be closed
+   * @param unclean receives the directory of a log that the next start has to check
    */
   void closeLogs(
       BiConsumer<LogDirectory, LogDirectory.Positions> closed,
-      BiConsumer<PartitionLog, StorageException> onFailure) {
+      BiConsumer<PartitionLog, StorageException> onFailure,
+      Consumer<LogDirectory> unclean) {
     lane.assertOwner();
     for (Hosted one : hosted.values()) {
       PartitionLog partitionLog = one.partition().log();
       try {
+        boolean trusted = !one.partition().isOffline();
         one.partition().onStop(-1);
         partitionLog.close();
+        if (!trusted || partitionLog.pendingVerification() != null) {
+          unclean.accept(one.directory());
+        }
         closed.accept(one.directory(), partitionLog.positions());
       } catch (StorageException diskFailed) {
         onFailure.accept(partitionLog, diskFailed);
-        if (diskFailed.isFull()) {
+        if (diskFailed.isRetriable() || diskFailed.getCause() == null) {
           closed.accept(one.directory(), partitionLog.positions()); // all that is known still holds
         }
       }

@@ -57,7 +57,7 @@ final class TopicIdFile {
     try {
       await(task);
     } catch (StorageException failed) {
-      if (failed.isFull()) {
+      if (failed.isRetriable()) {
         writing.compareAndSet(task, attempt());
       }
       throw failed;

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.log.FlushTask;
 import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.Verification;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.storage.StorageException;
@@ -12,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * What the logs need now and then: retention, forcing closed segments to disk, checkpoints,
@@ -44,8 +48,16 @@ public final class Upkeep {
   /** What a recovery reads of each log after a kill, beside some seconds' records. */
   private static final int MOST_UNMARKED_BYTES = 4 << 20;
 
+  private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
+
   /** How many logs are marked before others have their turn on the lane: some milliseconds. */
   private static final int MARKS_AT_ONCE = 10;
+
+  /** How soon a deleted active segment is restored. A kill before that loses what it holds. */
+  private static final long FILE_CHECK_MS = 1000;
+
+  /** How many files of a lane are looked at that often; the others with the checkpoints. */
+  private static final int FILES_PER_CHECK = 256;
 
   private final Settings settings;
   private final LongSupplier producerExpirationMs;
@@ -95,6 +107,11 @@ public final class Upkeep {
           repeat(often, often, this::forceClosedSegments);
           repeat(often, often, this::markLogs);
           repeat(often, often, this::deleteFiles);
+          repeat(FILE_CHECK_MS, FILE_CHECK_MS, () -> checkAppendedFiles(FILES_PER_CHECK));
+          repeat(often, often, () -> checkAppendedFiles(Integer.MAX_VALUE));
+          for (StorageLane owner : partitions.storageLanes()) {
+            owner.lane().execute(() -> verifyNext(owner, owner.all().iterator()));
+          }
           repeat(
               settings.offsetCheckpointMs(),
               settings.offsetCheckpointMs(),
@@ -129,7 +146,92 @@ public final class Upkeep {
   }
 
   private void applyRetention() {
-    forEachLog((log, nowMs) -> log.applyRetention(nowMs));
+    for (StorageLane owner : partitions.storageLanes()) {
+      owner.lane().executeUnlent(() -> owner.all().forEach(one -> applyRetention(one.partition())));
+    }
+  }
+
+  /**
+   * The broker's default retention may be shorter than that of a topic whose settings are unknown.
+   */
+  static void applyRetention(Partition partition) {
+    partition.onUpkeep(
+        log -> {
+          log.checkOpenFiles();
+          if (partition.isConfigured()) {
+            log.applyRetention(partition.lane().clock().wallClockMs());
+            partition.losses().restoreTopicId(log);
+          } else if (partition.markUnassigned()) {
+            partition
+                .logger()
+                .log(
+                    LOG,
+                    Level.WARN,
+                    "No controller has assigned this log to the broker, so it is not served and retention does not apply. If its topic no longer exists, as after ZooKeeper lost its data, stop the broker and delete the directory",
+                    partition.topicPartition(),
+                    "directory={} bytes={}",
+                    log.directory(),
+                    log.view().sizeInBytes());
+          }
+        });
+  }
+
+  private void checkAppendedFiles(int most) {
+    for (StorageLane owner : partitions.storageLanes()) {
+      owner
+          .lane()
+          .executeUnlent(
+              () -> {
+                int left = most;
+                for (StorageLane.Hosted one : owner.all()) {
+                  if (one.partition().log().hasUncheckedAppends() && left-- > 0) {
+                    one.partition().onUpkeep(PartitionLog::checkAppendedFile);
+                  }
+                }
+              });
+    }
+  }
+
+  /**
+   * Verifies the logs of a lane that were recovered from a mark, one after the other. On that lane.
+   */
+  private void verifyNext(StorageLane owner, Iterator<StorageLane.Hosted> rest) {
+    while (rest.hasNext()) {
+      StorageLane.Hosted one = rest.next();
+      if (one.partition().log().pendingVerification() != null) {
+        verify(one, () -> verifyNext(owner, rest));
+        return;
+      }
+    }
+  }
+
+  /** In steps, between which the flush lane does its other work. */
+  private void verify(StorageLane.Hosted one, Runnable next) {
+    Partition partition = one.partition();
+    Verification pending = partition.log().pendingVerification();
+    if (pending == null
+        || pending.isDamaged()
+        || partition.log().isClosed()
+        || partition.isOffline()) {
+      next.run(); // damage has been reported to the log
+      return;
+    }
+    forces
+        .getOrDefault(one.directory(), lane)
+        .execute(
+            () -> {
+              try {
+                pending.advance();
+                partition.lane().execute(() -> verify(one, next));
+              } catch (StorageException failed) {
+                LOG.warn(
+                    "Cannot verify unflushed batches in the background; they are verified when read partition={} reason={}",
+                    partition.topicPartition(),
+                    failed.getMessage());
+                partition.onUnreadable();
+                partition.lane().execute(next);
+              }
+            });
   }
 
   private void expireReplicas() {
@@ -232,6 +334,11 @@ public final class Upkeep {
                       log.onFlushed(task);
                       if (failed[0] != null && !log.isClosed()) { // else: deleted meanwhile
                         throw failed[0];
+                      }
+                      if (!task.isDone()) {
+                        partition
+                            .repairSoon(); // unless the log has deleted the segment, someone else
+                        // has
                       }
                     }));
   }

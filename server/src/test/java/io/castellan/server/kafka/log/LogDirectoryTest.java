@@ -190,16 +190,16 @@ class LogDirectoryTest {
   }
 
   @Test
-  void checkpointsThatCannotBeReadNameTheirFile() throws Exception {
+  void checkpointsThatCannotBeReadAreNamedAndDiscarded() throws Exception {
     for (String text : List.of("1\n0\n", "0\n2\nt 0 1\n", "0\n1\nt 0\n", "0\n1\nt 0 x\n", "zero")) {
       Path file = root.resolve("recovery-point-offset-checkpoint");
       Files.writeString(file, text);
-      Files.writeString(root.resolve(".kafka_cleanshutdown"), "");
-      StorageException e = assertThrows(StorageException.class, () -> LogDirectory.open(root));
-      assertTrue(String.valueOf(e.getMessage()).contains(file.toString()));
-      assertTrue(
-          Files.exists(root.resolve(".kafka_cleanshutdown")),
-          "a start that fails leaves the directory clean");
+      try (LogLines lines = new LogLines();
+          LogDirectory directory = LogDirectory.open(root)) {
+        assertEquals(1, lines.containing("WARN Checkpoint is damaged", file.toString()).size());
+        assertFalse(directory.remembers(new TopicPartition("t", 0)));
+        assertFalse(Files.exists(file));
+      }
     }
   }
 

@@ -210,7 +210,7 @@ class PartitionsTest {
     assertEquals(
         root.resolve("a/meta.properties")
             + ": cluster.id: cluster-1 (expected: cluster-2, the id in ZooKeeper: this directory is"
-            + " of another cluster)",
+            + " of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its dataDir: deleting this file lets the broker start, but does not bring the topics back",
         wrongCluster.getMessage());
     assertThrows(
         StorageException.class, () -> directories.takeIdentity(8, "cluster-1", List.of(), 0));

@@ -165,6 +165,11 @@ public final class RunningPartitions implements AutoCloseable {
     return LogContents.values(find(partition).view());
   }
 
+  /** Runs a task on the lane that owns {@link #checkpoints}. */
+  void onCheckpointLane(Runnable task) {
+    moverLane.execute(task);
+  }
+
   /** Let the mover do the next things that it would do at once. */
   void awaitMover(int turns) {
     for (int i = 0; i < turns; i++) {

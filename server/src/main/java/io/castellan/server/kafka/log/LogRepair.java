@@ -1,0 +1,151 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Brings a log's segments back in line with its directory after someone has deleted files, or after
+ * a {@link Verification} has found damage. On the log's lane.
+ *
+ * <p>A deleted active segment that is still open is copied back, because producers may have been
+ * acknowledged since it was deleted. Any other deleted segment is dropped, which frees the disk
+ * space as whoever deleted it intended. Offsets are never reused: the log keeps its end, and
+ * consumers skip the gap as they skip one left by compaction.
+ */
+final class LogRepair {
+  private static final Logger log = LoggerFactory.getLogger(LogRepair.class);
+
+  private final TopicPartition partition;
+  private final Path directory;
+  private final SegmentList segments;
+  private final LogConfig config;
+  private final LogOwner owner;
+  private final long endOffset;
+  private final Runnable publish;
+
+  /**
+   * @param publish shows a changed list of segments to readers
+   */
+  LogRepair(PartitionLog of, SegmentList segments, LogOwner owner, Runnable publish) {
+    this.partition = of.topicPartition();
+    this.directory = of.directory();
+    this.config = of.config();
+    this.endOffset = of.logEndOffset();
+    this.segments = segments;
+    this.owner = owner;
+    this.publish = publish;
+  }
+
+  /**
+   * Repairs everything. After a {@link StorageException} the list is consistent, and it can be run
+   * again.
+   */
+  void run() {
+    if (!owner.allowsRepair()) {
+      throw StorageException.failed(
+          "find the files of", directory, new NoSuchFileException(directory.toString()));
+    }
+    if (!Files.isDirectory(directory)) {
+      Directories.create(directory);
+      warn(
+          "Partition directory was deleted while the server was running; created it again",
+          "directory={}",
+          directory);
+    }
+    RecoveryMark.delete(directory);
+
+    Segment active = segments.active();
+    if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
+      // The name of the new active segment keeps the end offset.
+      segments.add(endOffset, config, active.createdMs());
+
+      publish.run();
+    }
+    for (Segment segment : segments.array()) {
+      repair(segment);
+    }
+  }
+
+  private void repair(Segment segment) {
+    boolean missing = segment.isLogMissing();
+    Verification verification = segment.verification();
+    if (missing && segment != segments.active()) {
+      drop(segment);
+    } else if (missing
+        || segment.isDamaged()
+        || (verification != null && segment.isIndexMissing())) {
+      copy(segment, missing);
+    } else if (segment.isIndexMissing()) {
+      replace(segment, SegmentRepair.reindex(segment, config.indexIntervalBytes()).segment());
+      warn(
+          "Index was deleted while the server was running; rebuilt it",
+          "segment={}",
+          segment.path());
+    }
+  }
+
+  private void drop(Segment segment) {
+    long until = segments.endOf(segment, endOffset);
+    if (segment.sizeInBytes() > 0) {
+      owner.onRecordsLost(segment.baseOffset());
+    }
+    segments.substitute(segment, null);
+    publish.run();
+    segment.disown();
+    warn(
+        "Segment was deleted while the server was running; this replica has lost its records. Use retention or kafka-delete-records.sh to free disk space",
+        "file={} fromOffset={} untilOffset={}",
+        segment.path(),
+        segment.baseOffset(),
+        until);
+    segment.deleteFiles();
+  }
+
+  private void copy(Segment segment, boolean missing) {
+    long until = segments.endOf(segment, endOffset);
+    if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
+      segments.add(endOffset, config, segment.createdMs()); // its last batch may go
+      publish.run();
+    }
+    SegmentRepair.Result copied = SegmentRepair.copy(segment, until, config.indexIntervalBytes());
+    if (copied.lostFrom() >= 0) {
+      owner.onRecordsLost(copied.lostFrom());
+      owner
+          .logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Removed damaged batches: the volume has lost writes that were not flushed, as after a forced detach or a restored snapshot. The batches around them are kept",
+              partition,
+              "file={} firstLostOffset={} bytes={}",
+              segment.path(),
+              copied.lostFrom(),
+              segment.sizeInBytes() - copied.segment().sizeInBytes());
+    }
+    replace(segment, copied.segment());
+    if (missing) {
+      warn(
+          "Active segment was deleted while the server was running; restored it from the open file",
+          "file={} bytes={}",
+          segment.path(),
+          copied.segment().sizeInBytes());
+    }
+  }
+
+  private void replace(Segment old, Segment next) {
+    segments.substitute(old, next);
+    publish.run();
+    old.disown();
+  }
+
+  private void warn(String message, String tail, Object... values) {
+    owner.logger().log(log, Level.WARN, message, partition, tail, values);
+  }
+}

@@ -1,0 +1,78 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.kafka.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/**
+ * Writes log lines about single partitions without flooding the log when thousands have the same
+ * news: beyond {@value #MAX_LINES} lines with one message in a window, the rest go to DEBUG and are
+ * counted in a summary. Owned by one lane.
+ */
+public final class PartitionLogger {
+  /** The length of a window. */
+  public static final long WINDOW_MS = 10_000;
+
+  static final int MAX_LINES = 100;
+  private static final int MAX_EXAMPLES = 10;
+
+  private static final class Window {
+    int lines;
+    final List<TopicPartition> examples = new ArrayList<>();
+  }
+
+  private final Executor afterWindow;
+  private final Map<String, Window> windows = new HashMap<>();
+
+  /**
+   * @param afterWindow runs a task on the owner, {@link #WINDOW_MS} later
+   */
+  public PartitionLogger(Executor afterWindow) {
+    this.afterWindow = afterWindow;
+  }
+
+  /**
+   * Writes {@code message partition=… tail}.
+   *
+   * @param message a constant
+   * @param tail further {@code key={}} pairs, for the values
+   */
+  public void log(
+      Logger logger,
+      Level level,
+      String message,
+      TopicPartition partition,
+      String tail,
+      @Nullable Object... values) {
+    Window window = windows.computeIfAbsent(message, any -> new Window());
+    boolean suppressed = ++window.lines > MAX_LINES;
+    if (suppressed && window.examples.size() < MAX_EXAMPLES) {
+      window.examples.add(partition);
+    }
+    logger
+        .atLevel(suppressed ? Level.DEBUG : level)
+        .log(message + " partition=" + partition + (tail.isEmpty() ? "" : " " + tail), values);
+    if (window.lines == 1) {
+      afterWindow.execute(() -> summarize(logger, level, message, window));
+    }
+  }
+
+  private void summarize(Logger logger, Level level, String message, Window window) {
+    windows.remove(message);
+    if (window.lines > MAX_LINES) {
+      logger
+          .atLevel(level)
+          .log(
+              "{} (summary; DEBUG names every partition) more={} examples={}",
+              message,
+              window.lines - MAX_LINES,
+              window.examples);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.storage.StorageException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+
+/**
+ * Builds the replacement of a segment whose files were deleted or damaged while the log is open. On
+ * the log's lane.
+ *
+ * <p>The replacement is a new {@link Segment}, so readers of the old one are not disturbed. It is
+ * built under names that any start deletes, and its log file is renamed last: a failure leaves the
+ * old segment in use and the problem visible to the next check.
+ */
+final class SegmentRepair {
+  private static final String SUFFIX = ".repair" + SegmentFiles.DELETED;
+
+  /**
+   * A replacement.
+   *
+   * @param lostFrom the first offset that it lacks, or -1 if it has every batch
+   */
+  record Result(Segment segment, long lostFrom) {}
+
+  /** The end of a run of valid batches, as a position and as the next offset. */
+  record End(int position, long offset) {}
+
+  private SegmentRepair() {}
+
+  /** Rebuilds the indexes from the log file, which stays as it is. */
+  static Result reindex(Segment old, int indexIntervalBytes) {
+    return new Result(install(old, old.path(), old.sizeInBytes(), indexIntervalBytes), -1);
+  }
+
+  /**
+   * Copies the valid batches into a new file. An open file is readable even after it was deleted.
+   *
+   * @param endOffset the offset after the segment
+   */
+  static Result copy(Segment old, long endOffset, int indexIntervalBytes) {
+    Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
+    long lostFrom = -1;
+    try {
+      int bytes;
+      try (FileChannel to =
+          FileChannel.open(
+              copy,
+              StandardOpenOption.CREATE,
+              StandardOpenOption.TRUNCATE_EXISTING,
+              StandardOpenOption.WRITE)) {
+        int size = old.sizeInBytes();
+        long offset = old.baseOffset();
+        for (int from = 0; from >= 0 && from < size; ) {
+          End end =
+              scanValid(
+                  BatchCursor.ofRecovery().over(old.path(), old.channel(), from, size),
+                  offset,
+                  size);
+          transfer(old, from, end.position, to);
+          offset = end.offset;
+          if (end.position < size && lostFrom < 0) {
+            lostFrom = Math.min(offset, endOffset);
+          }
+          from =
+              end.position == size
+                  ? size
+                  : (int) TornTail.findBatchAfter(old, end.position, offset);
+        }
+        bytes = (int) to.position();
+      } catch (IOException e) {
+        throw StorageException.failed("write", copy, e);
+      }
+      return new Result(install(old, copy, bytes, indexIntervalBytes), lostFrom);
+    } finally {
+      SegmentFiles.delete(copy);
+    }
+  }
+
+  /**
+   * Advances a cursor over batches with valid checksums and ascending offsets.
+   *
+   * @param offset the smallest that the first batch may have
+   * @param wanted the position at which to stop, or at the end of the batch that spans it
+   */
+  static End scanValid(BatchCursor cursor, long offset, int wanted) {
+    int position = cursor.position();
+    long next = offset;
+    try {
+      while (position < wanted && cursor.next() && cursor.baseOffset() >= next) {
+        cursor.ensureValid();
+        position = cursor.end();
+        next = cursor.lastOffset() + 1;
+      }
+    } catch (InvalidRecordException damaged) {
+      return new End(position, next);
+    }
+    return new End(position, next);
+  }
+
+  private static void transfer(Segment old, int from, int until, FileChannel to)
+      throws IOException {
+    for (long at = from; at < until; ) {
+      long moved = old.channel().transferTo(at, until - at, to);
+      if (moved <= 0) {
+        throw new EOFException("end of " + old.path() + " at position " + at);
+      }
+      at += moved;
+    }
+  }
+
+  private static Segment install(Segment old, Path logFile, int bytes, int indexIntervalBytes) {
+    Segment next = old.replacement(logFile, bytes, SUFFIX);
+    List<Path> temporary = next.indexes().files();
+    boolean installed = false;
+    try {
+      temporary.forEach(SegmentFiles::delete);
+      index(next, indexIntervalBytes);
+      old.txnIndex().all().forEach(next.txnIndex()::append);
+      next.seal();
+      next.forceSealed();
+      next.takeNames();
+      installed = true;
+      return next;
+    } finally {
+      if (!installed) {
+        next.release();
+        temporary.forEach(SegmentFiles::delete);
+      }
+    }
+  }
+
+  private static void index(Segment segment, int indexIntervalBytes) {
+    BatchCursor cursor = segment.cursor(0, segment.sizeInBytes());
+    try {
+      while (cursor.next()) {
+        long last = cursor.lastOffset();
+        segment.index(
+            cursor.position(),
+            cursor.sizeInBytes(),
+            last,
+            new TimestampOffset(cursor.maxTimestamp(), last),
+            indexIntervalBytes);
+      }
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+}

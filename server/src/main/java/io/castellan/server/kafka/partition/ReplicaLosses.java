@@ -1,0 +1,158 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.LogOwner;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogger;
+import io.castellan.server.kafka.log.PartitionMetadata;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * What a replica does after its log has lost records while the disk still works. Owned by the
+ * partition's lane.
+ *
+ * <p>If other replicas are in sync, they have the records. This one then reports a storage error
+ * until the controller has taken it out of the ISR, truncates its log at the loss, and fetches the
+ * rest again. The only replica in sync carries on with the gap.
+ */
+final class ReplicaLosses implements LogOwner {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaLosses.class);
+  private static final long NONE_LOST = Long.MAX_VALUE;
+  private static final long REPORT_INTERVAL_MS = 5_000;
+
+  private final Partition partition;
+  private final StorageLane storage;
+  private final int brokerId;
+  private final Runnable reportToController;
+  private @Nullable LogDirectory directory;
+  private long lostFrom = NONE_LOST;
+  private boolean reporting;
+
+  /**
+   * @param reportToController has the controller send this broker's roles again
+   */
+  ReplicaLosses(
+      Partition partition, StorageLane storage, int brokerId, Runnable reportToController) {
+    this.partition = partition;
+    this.storage = storage;
+    this.brokerId = brokerId;
+    this.reportToController = reportToController;
+  }
+
+  /** The log is in this directory from now on. */
+  LogOwner in(LogDirectory place) {
+    directory = place;
+    return this;
+  }
+
+  @Override
+  public PartitionLogger logger() {
+    return storage.logger();
+  }
+
+  @Override
+  public boolean allowsRepair() {
+    return directory != null && directory.isInPlace();
+  }
+
+  @Override
+  public void onRecordsLost(long fromOffset) {
+    PartitionRole role = partition.role();
+    if (role.leads() && role.isr().size() == 1) {
+      return;
+    }
+    lostFrom = Math.min(lostFrom, fromOffset);
+    if (role.leads() || role.follows()) {
+      partition.withdraw();
+      partition.lane().execute(this::startReporting);
+    }
+  }
+
+  @Override
+  public void onRepaired() {
+    partition
+        .lane()
+        .executeUnlent(
+            () ->
+                partition.onUpkeep(
+                    repaired -> {
+                      restoreTopicId(repaired);
+                      storage.renewCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+                    }));
+  }
+
+  /** Writes {@code partition.metadata} again if someone has deleted it. */
+  void restoreTopicId(PartitionLog of) {
+    Uuid topicId = partition.topicId();
+    if (topicId != null
+        && partition.identity().isOnDisk()
+        && Files.notExists(of.directory().resolve(PartitionMetadata.FILE))) {
+      PartitionMetadata.write(of.directory(), topicId);
+    }
+  }
+
+  /** The partition has gone offline for good, while its directory has not. */
+  void onOffline() {
+    lostFrom = NONE_LOST;
+    reportToController.run();
+  }
+
+  /** Returns whether records were lost and {@link #admits} has not dealt with that yet. */
+  boolean isPending() {
+    return lostFrom != NONE_LOST;
+  }
+
+  /** Returns whether the partition may take the role that a decision gives it. */
+  boolean admits(LeaderAndIsr decision) {
+    if (!isPending()) {
+      return true;
+    }
+    boolean inSync = decision.isr().contains(brokerId);
+    if (inSync && decision.isr().size() > 1) {
+      partition.withdraw();
+      startReporting();
+      return false;
+    }
+    partition.onStop(-1);
+    if (inSync) {
+      lostFrom = NONE_LOST;
+    } else if (decision.leader() >= 0) {
+      PartitionLog local = partition.log();
+      logger()
+          .log(
+              log,
+              Level.WARN,
+              "Truncating a replica that has lost records, to fetch them from the leader again",
+              partition.topicPartition(),
+              "leader={} fromOffset={} untilOffset={}",
+              decision.leader(),
+              lostFrom,
+              local.logEndOffset());
+      local.truncateTo(lostFrom, partition.lane().clock().wallClockMs());
+      lostFrom = NONE_LOST;
+      restoreTopicId(local);
+      storage.renewCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+    }
+    return true;
+  }
+
+  private void startReporting() {
+    if (!reporting) {
+      reporting = true;
+      report();
+    }
+  }
+
+  private void report() {
+    reporting = isPending() && partition.isOffline() && !partition.log().isClosed();
+    if (reporting) {
+      reportToController.run();
+      partition.lane().schedule(REPORT_INTERVAL_MS, this::report);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.castellan.server.kafka.log;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A file that can be derived from the records is zeroed, empty, garbage or missing at the start.
+ */
+class DamagedDerivedFilesTest {
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        ".index",
+        ".timeindex",
+        ".txnindex",
+        ".snapshot",
+        "leader-epoch-checkpoint",
+        "castellan.mark"
+      })
+  void theLogIsTheSameAfterwards(String suffix) throws Exception {
+    for (boolean clean : new boolean[] {true, false}) {
+      for (String damage : List.of("zeroed", "empty", "garbage", "missing")) {
+        try (TestLog test =
+            TestLog.create(root.resolve(damage + clean), "index.interval.bytes", "100")) {
+          fill(test);
+          List<Object> expected = observe(test);
+          long recoveryPoint = test.log.recoveryPoint();
+          if (clean) {
+            test.log.close();
+          } else {
+            test.log.abandon();
+          }
+          List<String> names = test.files().stream().filter(name -> name.endsWith(suffix)).toList();
+          assertFalse(names.isEmpty());
+          for (String name : names) {
+            damage(test.directory.resolve(name), damage);
+          }
+          test.log =
+              test.open(
+                  new LogRecovery.Checkpoints(
+                      clean, false, recoveryPoint, 0, test.log.highWatermark(), -1));
+          assertEquals(expected, observe(test), damage + ", clean=" + clean);
+          assertTrue(test.append(TestLog.produced(9, 0, 0, false, "last"), 3).duplicate());
+        }
+      }
+    }
+  }
+
+  /** Three segments, each with its own leader epoch and an aborted transaction. */
+  private static void fill(TestLog test) {
+    for (int epoch = 1; epoch <= 3; epoch++) {
+      test.log.roll(TestLog.NOW);
+      test.log.flush();
+      test.append(TestLog.produced(epoch, 0, 0, true, "aborted"), epoch);
+      ByteBuf marker = Unpooled.buffer();
+      new RecordBatchBuilder(marker)
+          .producer(epoch, (short) 0, -1, true)
+          .marker(TestLog.NOW, new ControlRecord(ControlRecord.Type.ABORT, 0))
+          .finish();
+      assertTrue(
+          test.log.append(marker, epoch, TestLog.NOW, AppendOrigin.COORDINATOR).isAppended());
+      for (int i = 0; i < (epoch == 1 ? 1 : 5); i++) {
+        test.append(TestLog.batch(TestLog.NOW + 10L * epoch + i, "value"), epoch);
+      }
+    }
+    test.append(TestLog.produced(9, 0, 0, false, "last"), 3);
+    assertTrue(test.log.mark(0));
+  }
+
+  private static List<Object> observe(TestLog test) {
+    LogView view = test.log.view();
+    List<Object> seen = new ArrayList<>();
+    seen.add(test.log.applyRetention(TestLog.NOW));
+    seen.add(view.abortedTxns(0, 0, view.logEndOffset()));
+    assertEquals(TestLog.NOW + 34, requireNonNull(view.offsetOfMaxTimestamp()).timestamp());
+    for (int i = 0; i < view.logEndOffset(); i++) {
+      seen.add(test.read(i, Isolation.LOG_END));
+      seen.add(view.leaderEpochOf(i));
+      seen.add(String.valueOf(view.offsetForTimestamp(TestLog.NOW + 2L * i)));
+    }
+    return seen;
+  }
+
+  private static void damage(Path file, String how) throws IOException {
+    byte[] bytes = new byte[how.equals("empty") ? 0 : (int) Files.size(file)];
+    Arrays.fill(bytes, how.equals("garbage") ? (byte) 'x' : 0);
+    if (how.equals("missing")) {
+      Files.delete(file);
+    } else {
+      Files.write(file, bytes);
+    }
+  }
+}

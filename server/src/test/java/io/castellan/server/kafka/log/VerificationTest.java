@@ -1,0 +1,140 @@
+package io.castellan.server.kafka.log;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A volume loses unflushed pages before the recovery mark, while the machine keeps running. */
+class VerificationTest {
+  private static final int BATCH_BYTES = 72;
+
+  @TempDir Path root;
+  private final List<Long> losses = new ArrayList<>();
+
+  @Test
+  void aReaderThatComesBeforeTheBackgroundCheckGetsNoDamagedBatch() throws Exception {
+    try (TestLog test = killedWith(2)) {
+      LogView view = test.log.view();
+      assertNull(view.read(0, 1 << 20, Isolation.LOG_END, true, false), "not on an event loop");
+      LogSlice before = requireNonNull(view.read(0, 1 << 20, Isolation.LOG_END, true).slice());
+      assertEquals(2 * BATCH_BYTES, TestLog.bytes(before).length);
+      assertThrows(StorageException.class, () -> view.read(2, 1 << 20, Isolation.LOG_END, true));
+      test.log.repair();
+      assertEquals(List.of("0:a", "1:b", "3:d", "4:e"), test.readAll());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2, 4})
+  void theBackgroundCheckRemovesTheBatchAndKeepsLaterWrites(int damaged) throws Exception {
+    try (TestLog test = killedWith(damaged)) {
+      assertEquals(5, test.appendValues(TestLog.NOW, "f"));
+      test.log.flush();
+      assertEquals(0, test.log.positions().recoveryPoint(), "the next start has to check again");
+      requireNonNull(test.log.pendingVerification()).advance();
+      test.log.repair();
+      assertEquals(List.of((long) damaged), losses);
+      List<String> expected = new ArrayList<>(List.of("0:a", "1:b", "2:c", "3:d", "4:e", "5:f"));
+      expected.remove(damaged);
+      assertEquals(expected, test.readAll());
+      assertEquals(6, test.log.recoveryPoint());
+      test.losePower();
+      assertEquals(expected, test.readAll());
+      assertEquals(6, test.appendValues(TestLog.NOW, "g"));
+    }
+  }
+
+  @Test
+  void anIntactLogIsCheckedOnce() throws Exception {
+    try (TestLog test = killedWith(-1)) {
+      requireNonNull(test.log.pendingVerification()).advance();
+      assertNull(test.log.pendingVerification());
+      test.log.flush();
+      assertEquals(5, test.log.recoveryPoint());
+      assertEquals(5, test.readAll().size());
+    }
+  }
+
+  @Test
+  void withoutABootIdNoTwoProcessesShareOne() throws Exception {
+    Path bootId = root.resolve("boot_id");
+    assertNotEquals(MachineStart.read(bootId), MachineStart.read(bootId));
+    Files.writeString(bootId, "abc\n");
+    assertEquals("abc", MachineStart.read(bootId));
+  }
+
+  @Test
+  void readsAMarkOfRelease0ef48f01() throws Exception {
+    Files.write(
+        root.resolve(RecoveryMark.FILE),
+        HexFormat.of()
+            .parseHex(
+                "4cac65b800000004626f6f74000000000000002a000000010000000300000000000000"
+                    + "000000000100000000000000070002ffffffff00000000000003e8ffffffffffffffff"
+                    + "010000000400000000000000290000000100000000000003e8"));
+    RecoveryMark mark = requireNonNull(RecoveryMark.read(root, "boot"));
+    assertEquals(42, mark.offset());
+    assertEquals(List.of(new LeaderEpochs.Entry(3, 0)), mark.epochs());
+    assertEquals(
+        List.of(new ProducerState.Batch(4, 41, 1, 1000)), mark.producers().get(0).batches());
+    assertNull(RecoveryMark.read(root, "another boot"));
+  }
+
+  /** Five batches before the mark; the records of one are zeros, unless its number is negative. */
+  private TestLog killedWith(int damaged) throws IOException {
+    TestLog test = TestLog.create(root);
+    for (String value : List.of("a", "b", "c", "d", "e")) {
+      test.appendValues(TestLog.NOW, value);
+    }
+    assertTrue(test.log.mark(0));
+    if (damaged >= 0) {
+      Path file = SegmentFiles.path(test.directory, 0, SegmentFiles.LOG);
+      byte[] bytes = Files.readAllBytes(file);
+      Arrays.fill(
+          bytes,
+          damaged * BATCH_BYTES + RecordBatch.HEADER_SIZE,
+          (damaged + 1) * BATCH_BYTES,
+          (byte) 0);
+      Files.write(file, bytes);
+    }
+    test.crash();
+    test.log.ownedBy(
+        new LogOwner() {
+          @Override
+          public PartitionLogger logger() {
+            return LogOwner.NONE.logger();
+          }
+
+          @Override
+          public boolean allowsRepair() {
+            return true;
+          }
+
+          @Override
+          public void onRecordsLost(long fromOffset) {
+            losses.add(fromOffset);
+          }
+
+          @Override
+          public void onRepaired() {}
+        });
+    return test;
+  }
+}

@@ -1,0 +1,278 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.Isolation;
+import io.castellan.server.kafka.log.LogLines;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Someone deletes or damages files of a broker. */
+class DeletedFilesTest {
+  private static final TopicPartition ONE = new TopicPartition("one", 0);
+  private static final int SELF = RunningPartitions.BROKER;
+  private static final List<Integer> BOTH = List.of(SELF, 8);
+
+  /** Two batches of one letter fit into a segment. */
+  private static final Map<String, String> CONFIG =
+      Map.of("segment.bytes", "150", "index.interval.bytes", "1", "retention.ms", "-1");
+
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @CsvSource({
+    "00000000000000000000.log, cdefghi",
+    "00000000000000000002.log, abefghi",
+    "00000000000000000004.log, abcdefghi",
+    "00000000000000000002.index, abcdefghi",
+    "00000000000000000002.timeindex, abcdefghi",
+    "., efghi"
+  })
+  void aFileDeletedUnderTheBrokerCostsAtMostItsRecords(String name, String left) throws Exception {
+    fill();
+    try (RunningPartitions broker = start()) {
+      broker.lead(ONE, 2);
+      broker.assertServes(ONE, "f");
+      delete(root.resolve("one-0").resolve(name).normalize());
+      for (String value : List.of("g", "h", "i")) {
+        broker.assertServes(ONE, value);
+      }
+      // A reader that meets a missing file gets a retriable error, and causes the repair.
+      for (long offset = 0; offset < 9; offset++) {
+        long at = offset;
+        RunningPartitions.await(() -> isReadable(broker, at));
+      }
+      assertEquals(left, String.join("", broker.values(ONE)));
+      assertEquals(List.of(), broker.offline);
+    }
+    try (RunningPartitions broker = start()) {
+      broker.lead(ONE, 3);
+      assertEquals(left, String.join("", broker.values(ONE)));
+      assertEquals(9, broker.find(ONE).view().logEndOffset());
+      assertEquals(broker.find(ONE).topicId(), PartitionMetadata.read(root.resolve("one-0")));
+    }
+  }
+
+  @Test
+  void writesToADeletedActiveSegmentSurviveAKillAfterTheNextCheck() throws Exception {
+    RunningPartitions first = start();
+    first.lead(ONE, 1);
+    first.assertServes(ONE, "a");
+    delete(root.resolve("one-0"));
+    first.assertServes(ONE, "b");
+    first.onLaneOf(ONE, () -> first.hosted(ONE).onUpkeep(PartitionLog::checkAppendedFile));
+    first.kill();
+    try (RunningPartitions broker = start()) {
+      broker.lead(ONE, 2);
+      assertEquals(List.of("a", "b"), broker.values(ONE));
+    }
+  }
+
+  @Test
+  void offsetsAreNotReusedAfterAClosedActiveSegmentWasDeleted() throws Exception {
+    fill();
+    try (RunningPartitions broker = start()) {
+      broker.lead(ONE, 2);
+      delete(root.resolve("one-0/00000000000000000004.log"));
+      assertEquals(5, broker.append(ONE, "f").firstOffset());
+      assertEquals("abcdf", String.join("", broker.values(ONE)));
+    }
+  }
+
+  @Test
+  void aReplicaThatLostRecordsLeavesTheIsrAndFetchesThemAgain() throws Exception {
+    fill();
+    try (RunningPartitions broker = start()) {
+      AtomicInteger reports = new AtomicInteger();
+      broker.partitions.onRoom(reports::incrementAndGet);
+      broker.lead(ONE, 2, BOTH, BOTH);
+      delete(root.resolve("one-0/00000000000000000002.log"));
+      broker.find(ONE).onUnreadable();
+      RunningPartitions.await(() -> reports.get() > 0);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(ONE, "refused").error());
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 2, BOTH, BOTH));
+      assertEquals(ErrorCode.NONE, broker.decide(ONE, 8, 3, List.of(8), BOTH));
+      assertTrue(broker.find(ONE).role().follows());
+      assertEquals(2, broker.find(ONE).view().logEndOffset());
+      assertEquals(List.of(), broker.offline);
+    }
+  }
+
+  @Test
+  void aLogThatEndsBeforeItsHighWatermarkLeadsOnlyIfNoOtherReplicaIsInSync() throws Exception {
+    fill();
+    delete(root.resolve("one-0/00000000000000000004.log"));
+    try (RunningPartitions broker = start()) {
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 2, BOTH, BOTH));
+      assertEquals(ErrorCode.NONE, broker.lead(ONE, 3, List.of(SELF), BOTH));
+      assertEquals("abcd", String.join("", broker.values(ONE)));
+    }
+  }
+
+  @Test
+  void deletedCheckpointsAndMetaPropertiesAreWrittenAgain() throws Exception {
+    fill();
+    try (RunningPartitions broker = start()) {
+      broker.directories.takeIdentity(SELF, "cluster", List.of(), 0);
+      List<Path> files =
+          Stream.of(
+                  "meta.properties",
+                  "log-start-offset-checkpoint",
+                  "recovery-point-offset-checkpoint",
+                  "replication-offset-checkpoint")
+              .map(root::resolve)
+              .toList();
+      for (Path file : files) {
+        delete(file);
+      }
+      broker.onCheckpointLane(broker.checkpoints::writeHighWatermarks);
+      RunningPartitions.await(() -> files.stream().allMatch(Files::exists));
+      assertEquals(SELF, broker.directories.brokerId());
+    }
+  }
+
+  /** Its mount point stays behind as another, empty directory, which must not be written to. */
+  @Test
+  void aLogDirectoryThatIsReplacedGoesOffline() throws Exception {
+    Path volume = root.resolve("volume");
+    try (RunningPartitions broker = new RunningPartitions(List.of(volume), CONFIG)) {
+      broker.lead(ONE, 1);
+      broker.assertServes(ONE, "a");
+      Files.move(volume, root.resolve("unmounted"));
+      Files.createDirectory(volume);
+      broker.find(ONE).onUnreadable();
+      RunningPartitions.await(() -> broker.offline.equals(List.of(volume)));
+      assertFalse(Files.exists(volume.resolve("one-0")));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "replication-offset-checkpoint",
+        "recovery-point-offset-checkpoint",
+        "log-start-offset-checkpoint",
+        "cleaner-offset-checkpoint",
+        ".kafka_cleanshutdown",
+        "one-0/partition.metadata",
+        "one-0/leader-epoch-checkpoint"
+      })
+  void aZeroedFileIsRebuiltWithAWarning(String name) throws Exception {
+    fill();
+    Files.write(root.resolve(name), new byte[32]);
+    for (int warnings = 1; warnings >= 0; warnings--) {
+      try (LogLines lines = new LogLines();
+          RunningPartitions broker = start()) {
+        assertEquals(ErrorCode.NONE, broker.lead(ONE, 3 - warnings));
+        assertEquals("abcde", String.join("", broker.values(ONE)));
+        assertEquals(1, broker.find(ONE).view().leaderEpochOf(0));
+        assertEquals(warnings, lines.containing("WARN", name).size());
+      }
+    }
+  }
+
+  @Test
+  void aVanishedDirectoryIsReportedAndNotLedEmptyWhereThereAreOtherReplicas() throws Exception {
+    fill();
+    delete(root.resolve("one-0"));
+    try (LogLines lines = new LogLines();
+        RunningPartitions broker = start()) {
+      lines.assertOne("WARN Partition directories that had records are missing", "[one-0=5]");
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 2, BOTH, BOTH));
+      assertEquals(ErrorCode.NONE, broker.lead(ONE, 3));
+      lines.assertOne(
+          "WARN The directory of a partition with a single replica is missing", "partition=one-0");
+    }
+  }
+
+  @Test
+  void theLogOfAnEarlierTopicIsSetAsideOnlyForANewOne() throws Exception {
+    fill();
+    try (LogLines lines = new LogLines();
+        RunningPartitions broker = start()) {
+      assertEquals(ErrorCode.INCONSISTENT_TOPIC_ID, leadWithAnotherId(broker, false));
+      lines.assertOne("ERROR", "another topic id", "partition=one-0");
+      assertEquals(ErrorCode.NONE, leadWithAnotherId(broker, true));
+      assertEquals(0, broker.append(ONE, "new").firstOffset());
+      try (Stream<Path> files = Files.list(root)) {
+        Path stray =
+            files.filter(file -> file.toString().endsWith("-stray")).findAny().orElseThrow();
+        assertTrue(Files.size(stray.resolve("00000000000000000004.log")) > 0);
+        lines.assertOne("WARN Set aside", stray.toString());
+      }
+    }
+  }
+
+  @Test
+  void retentionWaitsForTheTopicsOwnSettings() {
+    fill();
+    try (LogLines lines = new LogLines();
+        RunningPartitions broker = new RunningPartitions(List.of(root), Map.of())) {
+      for (StorageLane owner : broker.partitions.storageLanes()) {
+        RunningPartitions.await(
+            CompletableFuture.runAsync(
+                () -> owner.all().forEach(one -> Upkeep.applyRetention(one.partition())),
+                owner.lane()));
+      }
+      lines.assertOne("WARN No controller has assigned this log", "partition=one-0");
+      broker.lead(ONE, 2);
+      assertEquals("abcde", String.join("", broker.values(ONE)));
+      broker.onLaneOf(ONE, () -> Upkeep.applyRetention(broker.hosted(ONE)));
+      assertEquals(List.of(), broker.values(ONE));
+    }
+  }
+
+  private static ErrorCode leadWithAnotherId(RunningPartitions broker, boolean isNew) {
+    return RunningPartitions.await(
+        broker.partitions.becomeLeaderOrFollower(
+            new LeaderAndIsr(
+                ONE, new Uuid(9, 9), SELF, 0, List.of(SELF), List.of(SELF), 0, isNew, CONFIG)));
+  }
+
+  private static boolean isReadable(RunningPartitions broker, long offset) {
+    var read = broker.find(ONE).view().read(offset, 1, Isolation.LOG_END, true);
+    if (read.slice() != null) {
+      read.slice().release();
+    }
+    return read.error() != ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  private RunningPartitions start() {
+    return new RunningPartitions(List.of(root), CONFIG);
+  }
+
+  /** Leaves the segments ab, cd and e. */
+  private void fill() {
+    try (RunningPartitions broker = start()) {
+      broker.lead(ONE, 1);
+      List.of("a", "b", "c", "d", "e").forEach(value -> broker.assertServes(ONE, value));
+    }
+  }
+
+  private static void delete(Path path) throws IOException {
+    try (Stream<Path> tree = Files.walk(path)) {
+      for (Path file : tree.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.FileOperation.Kind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OutOfDescriptorsTest {
+  private static final TopicPartition ONE = new TopicPartition("one", 0);
+  private static final Map<String, String> CONFIG =
+      Map.of("segment.bytes", "150", "flush.messages", "2");
+  private static final Predicate<FileOperation> OPENS =
+      FileOperation.of(Kind.OPEN).or(FileOperation.of(Kind.CREATE)).or(FileOperation.of(Kind.LIST));
+
+  @TempDir Path root;
+
+  /** The descriptors run out at each point in turn of a first append, a flush and a roll. */
+  @Test
+  void noDirectoryGoesOfflineAndNoAcknowledgedRecordIsLost() throws Exception {
+    boolean failed = true;
+    int allowed = 0;
+    for (; failed; allowed++) {
+      FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("run" + allowed)));
+      Map<Long, String> acknowledged = new TreeMap<>();
+      try (RunningPartitions broker = new RunningPartitions(List.of(disk.root()), CONFIG)) {
+        broker.lead(ONE, 1);
+        AtomicInteger left = new AtomicInteger(allowed);
+        disk.failWhen(OPENS.and(any -> left.getAndDecrement() <= 0), "Too many open files");
+        for (String value : List.of("a", "b", "c")) {
+          var result = broker.append(ONE, value);
+          if (result.error() == ErrorCode.NONE) {
+            acknowledged.put(result.firstOffset(), value);
+          }
+        }
+        failed = left.get() < 0;
+        disk.heal();
+        broker.assertServes(ONE, "z");
+        assertEquals(List.of(), broker.offline);
+      }
+      try (RunningPartitions broker = new RunningPartitions(List.of(disk.root()), CONFIG)) {
+        broker.lead(ONE, 2);
+        List<String> values = broker.values(ONE);
+        acknowledged.forEach((offset, value) -> assertEquals(value, values.get(offset.intValue())));
+        assertEquals("z", values.get(values.size() - 1));
+      }
+    }
+    assertTrue(allowed > 10, "points of failure: " + allowed);
+  }
+
+  @Test
+  void aTruncationThatCannotOpenFilesIsFinishedLater() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    try (RunningPartitions broker = new RunningPartitions(List.of(disk.root()), CONFIG)) {
+      broker.lead(ONE, 1);
+      List.of("a", "b", "c").forEach(value -> broker.assertServes(ONE, value));
+      disk.failWhen(OPENS, "Too many open files");
+      broker.onLaneOf(ONE, () -> broker.hosted(ONE).onUpkeep(log -> log.truncateTo(1, 0)));
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(ONE, "refused").error());
+      disk.heal();
+      broker.assertServes(ONE, "z");
+      assertEquals(List.of("a", "z"), broker.values(ONE));
+      assertFalse(Files.exists(root.resolve("one-0/00000000000000000002.snapshot")));
+    }
+  }
+}
