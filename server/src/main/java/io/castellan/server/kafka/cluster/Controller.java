@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -473,6 +474,16 @@ public final class Controller {
   /** Why the last move of a partition that was asked for has not begun; null if it has. */
   public @Nullable Objection refusal(TopicPartition topicPartition) {
     return reassignments.refusal(topicPartition);
+  }
+
+  /** Returns what cannot proceed until brokers or their disks are back. */
+  public List<Stall> stalls() {
+    return Stall.of(cluster, deletions);
+  }
+
+  /** Returns the ids of the registered brokers. */
+  public Set<Integer> liveBrokers() {
+    return new TreeSet<>(cluster.live.keySet());
   }
 
   /** The moves that are under way. */

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * The end of topics: first nobody sees a topic any more, then every replica's log is deleted, and
@@ -108,6 +109,11 @@ final class Deletions {
   /** Whether a topic's deletion has begun, and cannot end before a broker or a disk is back. */
   boolean isHeldUp(String topic) {
     return open.getOrDefault(topic, Set.of()).stream().anyMatch(this::isHeldUp);
+  }
+
+  /** Passes on each replica whose deletion waits for a broker or a disk. */
+  void forEachHeldUp(Consumer<StopReplica> each) {
+    open.values().forEach(stops -> stops.stream().filter(this::isHeldUp).forEach(each));
   }
 
   private boolean isHeldUp(StopReplica stop) {

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.cluster.PartitionDecision;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.cluster.TopicSnapshot;
 import io.castellan.server.kafka.interbroker.BrokerLinks;
+import io.castellan.server.kafka.log.PartitionLogger;
 import io.castellan.server.kafka.partition.PartitionHost;
 import io.castellan.server.kafka.partition.ReplicationCounts;
 import io.castellan.server.kafka.peers.Peers;
@@ -61,6 +62,7 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   private final AdminWatches adminWatches;
   private final SettledWaiters waiters = new SettledWaiters();
   private final ElectedLeaders elected;
+  private final PartitionLogger refusals;
 
   /** What has happened while the cluster was read: a watch fires once. */
   private final Set<Fired> early = new LinkedHashSet<>();
@@ -109,6 +111,7 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     this.host = host;
     this.counts = counts;
     this.elected = new ElectedLeaders(counts);
+    this.refusals = new PartitionLogger(task -> lane.schedule(PartitionLogger.WINDOW_MS, task));
     this.lane = lane;
     this.peers = new Peers(settings.peers(brokerId, controller.epoch()), links, this, lane);
     this.watches =
@@ -176,6 +179,20 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     early.forEach(event -> onEvent(event.type(), event.path()));
     early.clear();
     balanceIn(FIRST_BALANCE_MS);
+    reportStallsLater(new StallReporter());
+  }
+
+  private void reportStallsLater(StallReporter reporter) {
+    var unused =
+        lane.schedule(
+            StallReporter.CHECK_MS,
+            () -> {
+              if (!ended) {
+                reporter.report(
+                    controller.stalls(), controller.liveBrokers(), lane.clock().monotonicMs());
+                reportStallsLater(reporter);
+              }
+            });
   }
 
   /** Nothing that is still under way counts any more. */
@@ -372,14 +389,16 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
       // The same decision again, after a re-election, is nothing to tell of.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
         // Without a leader it has none: one with a new disk waits until it can follow.
-        log.atLevel(decision.state().leader() < 0 ? Level.WARN : Level.ERROR)
-            .log(
-                "replica refused its role broker={} partition={} leader={} leaderEpoch={} error={}",
-                replica,
-                partition,
-                decision.state().leader(),
-                decision.state().leaderEpoch(),
-                error);
+        refusals.log(
+            log,
+            decision.state().leader() < 0 ? Level.WARN : Level.ERROR,
+            "replica refused its role",
+            partition,
+            "broker={} leader={} leaderEpoch={} error={}; that broker's log has the cause",
+            replica,
+            decision.state().leader(),
+            decision.state().leaderEpoch(),
+            error);
       }
     }
     perform(controller.onReplicasAnswered(replica, failed));

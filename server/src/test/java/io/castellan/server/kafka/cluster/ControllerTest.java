@@ -55,6 +55,30 @@ final class ControllerTest {
   }
 
   @Test
+  void namesTheBrokerThatAPartitionOrADeletionWaitsFor() {
+    start(brokers(1), List.of(led("t", List.of(2), state(-1, 5, 2), 12)));
+    assertEquals(
+        List.of(new Stall(Stall.Kind.NO_LEADER, Set.of(2), List.of(T0))), controller.stalls());
+    see(controller.onDeleteRequests(List.of("t")));
+    assertEquals(
+        List.of(new Stall(Stall.Kind.DELETION, Set.of(2), List.of(T0))), controller.stalls());
+    see(controller.onBrokers(brokers(1, 2)));
+    assertEquals(List.of(), controller.stalls());
+  }
+
+  @Test
+  void namesTheBrokerThatAReassignmentWaitsFor() {
+    start(brokers(1, 2), List.of(led("t", List.of(1), state(1, 5, 1), 12)));
+    see(controller.onReassignment(T0, List.of(2)));
+    see(controller.onTopicWritten("t", 1));
+    see(controller.onStateWritten(T0, 13));
+    assertEquals(List.of(), controller.stalls());
+    see(controller.onBrokers(brokers(1)));
+    assertEquals(
+        List.of(new Stall(Stall.Kind.REASSIGNMENT, Set.of(2), List.of(T0))), controller.stalls());
+  }
+
+  @Test
   void waitsForAReplicaToLive() {
     start(brokers(1), List.of());
     assertTrue(

@@ -1,0 +1,86 @@
+package io.castellan.server.kafka.cluster;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.znodes.PartitionStateZnode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Work of the controller that cannot proceed until brokers or their disks are back.
+ *
+ * @param kind what is stuck
+ * @param brokers the replicas that it waits for
+ * @param partitions the partitions concerned, in order
+ */
+public record Stall(Kind kind, Set<Integer> brokers, List<TopicPartition> partitions) {
+  /** What is stuck. */
+  public enum Kind {
+    /** No replica that may lead is online. */
+    NO_LEADER,
+    /** A replica that a reassignment needs is not online. */
+    REASSIGNMENT,
+    /** A replica of a deleted topic is not online to delete its log. */
+    DELETION
+  }
+
+  private record Cause(Kind kind, Set<Integer> brokers) {}
+
+  /** Returns what is stuck in a cluster, one entry for each kind and set of brokers. */
+  static List<Stall> of(ClusterState cluster, Deletions deletions) {
+    Map<Cause, List<TopicPartition>> found = new HashMap<>();
+    for (TopicEntry topic : cluster.topics.values()) {
+      for (PartitionEntry partition : topic.partitions.values()) {
+        Cause cause = topic.deleting ? null : causeOf(cluster, partition);
+        if (cause != null) {
+          found.computeIfAbsent(cause, any -> new ArrayList<>()).add(partition.topicPartition);
+        }
+      }
+    }
+    deletions.forEachHeldUp(
+        stop ->
+            found
+                .computeIfAbsent(
+                    new Cause(Kind.DELETION, Set.of(stop.brokerId())), any -> new ArrayList<>())
+                .add(stop.topicPartition()));
+    return found.entrySet().stream()
+        .map(
+            one ->
+                new Stall(
+                    one.getKey().kind,
+                    one.getKey().brokers,
+                    one.getValue().stream().sorted().toList()))
+        .sorted(
+            Comparator.comparing(Stall::kind)
+                .thenComparing(stall -> stall.partitions.get(0))
+                .thenComparing(stall -> stall.brokers.toString()))
+        .toList();
+  }
+
+  private static @Nullable Cause causeOf(ClusterState cluster, PartitionEntry partition) {
+    if (partition.wanted != null) {
+      return null;
+    }
+    PartitionStateZnode state = partition.state;
+    if (state == null || state.leader() == PartitionImage.NO_LEADER) {
+      List<Integer> candidates =
+          state == null || state.isr().isEmpty() ? partition.assignment.replicas() : state.isr();
+      return offline(Kind.NO_LEADER, candidates, cluster, partition);
+    }
+    return partition.assignment.isBeingReassigned()
+        ? offline(Kind.REASSIGNMENT, partition.target(), cluster, partition)
+        : null;
+  }
+
+  private static @Nullable Cause offline(
+      Kind kind, List<Integer> replicas, ClusterState cluster, PartitionEntry partition) {
+    Set<Integer> offline = new TreeSet<>(replicas);
+    offline.removeIf(id -> cluster.isOnline(id, partition.topicPartition));
+    return offline.isEmpty() ? null : new Cause(kind, offline);
+  }
+}
