@@ -43,7 +43,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
   /** Unlike epoll, the JDK's selector only sees a FIN by reading all input before it. */
-  private static final int NIO_READ_AHEAD_BYTES = 64 * 1024;
+  private static final int NIO_READ_AHEAD_BYTES = ORDINARY_HELD_BYTES;
 
   private static final long LINGER_MS = 2_000;
 
@@ -59,6 +59,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   private boolean paused;
 
   private int turnChunks;
+  private boolean turnTimed;
   private long turnStartNanos;
   private boolean dispatching;
   private boolean turnOver;
@@ -205,7 +206,8 @@ public final class RequestGate extends ChannelDuplexHandler {
       boolean last = bytes == input.readableBytes();
       // A request that arrives alone, the common case, costs no look at the clock.
       boolean timed = turnChunks > 0 || !last;
-      if (timed && turnStartNanos == 0) {
+      if (timed && !turnTimed) {
+        turnTimed = true;
         turnStartNanos = ctx.executor().ticker().nanoTime();
       }
       dispatching = true;
@@ -224,7 +226,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     turnChunks = 0;
-    turnStartNanos = 0;
+    turnTimed = false;
     turnOver = false;
     ctx.fireChannelReadComplete();
   }

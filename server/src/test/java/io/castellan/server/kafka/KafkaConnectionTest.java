@@ -1,0 +1,202 @@
+package io.castellan.server.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
+import io.castellan.kafka.protocol.net.UnfinishedFrames;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.quota.ClientQuotas;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.Framing;
+import io.castellan.server.net.RequestGate;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Long waits on a connection whose client has stopped sending or reading, on a mock clock. */
+class KafkaConnectionTest {
+  private static final short VERSION = 3;
+  private static final int MAX_IDLE_MS = 30_000;
+
+  private final MockTicker time = Ticker.newMockTicker();
+  private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
+  private final Codecs codecs = Codecs.interpreted();
+  private final Opening opening = new Opening();
+  private final List<Answer<JoinGroup.Response>> joins = new ArrayList<>();
+  private final List<Answer<SyncGroup.Response>> syncs = new ArrayList<>();
+
+  KafkaConnectionTest() {
+    ApiTable table = new ApiTable();
+    table.serve(
+        new Waiting<>(ApiKey.JOIN_GROUP, JoinGroup.Request.class, JoinGroup.Response.class, joins));
+    table.serve(
+        new Waiting<>(ApiKey.SYNC_GROUP, SyncGroup.Request.class, SyncGroup.Response.class, syncs));
+    ConnectionIdentity identity =
+        new ConnectionIdentity(
+            "PLAINTEXT",
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
+            Principal.ANONYMOUS);
+    Reception reception =
+        new Reception(
+            ConnectionLimits.none(),
+            RequestBudget.unbounded(),
+            UnfinishedFrames.unbounded(),
+            new ClientCensus(),
+            new AdvertisedWatch(),
+            opening,
+            Authorizer.OPEN,
+            ClientQuotas.none());
+    RequestGate gate = new RequestGate(connection, Framing.lengthPrefixed(1));
+    connection
+        .pipeline()
+        .addLast(
+            new IdleTimer(MAX_IDLE_MS),
+            gate,
+            new KafkaFrameDecoder(1000),
+            new KafkaFrameEncoder(),
+            new KafkaConnection(
+                table,
+                codecs,
+                new Authentication(identity, null, Clock.SYSTEM),
+                gate,
+                connection.eventLoop(),
+                reception));
+  }
+
+  @AfterEach
+  void close() {
+    connection.finishAndReleaseAll();
+  }
+
+  @Test
+  void requestsThatWaitForTheBrokerToStartAreServedAfterTheEndOfInput() {
+    sync();
+    endInput();
+    assertTrue(connection.isOpen());
+
+    opening.open();
+    pass(0);
+    syncs.get(0).send(synced(0));
+    pass(0);
+
+    assertEquals(0, receive(SyncGroup.Response.class).errorCode());
+    assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void aRebalanceThatOutlastsTheGracePeriodEndsWithARetriableError() {
+    opening.open();
+    sync();
+    send(
+        ApiKey.JOIN_GROUP,
+        JoinGroup.Request.class,
+        new JoinGroup.Request(
+            "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
+    sync();
+    endInput();
+    pass(RebalanceWaits.GRACE_MS - 1);
+    syncs.get(0).send(synced(0));
+    pass(0);
+    assertEquals(0, receive(SyncGroup.Response.class).errorCode());
+    assertNull(connection.readOutbound());
+
+    pass(1);
+
+    JoinGroup.Response joined = receive(JoinGroup.Response.class);
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), joined.errorCode());
+    assertEquals("member", joined.memberId());
+    assertEquals(
+        ErrorCode.REBALANCE_IN_PROGRESS.code(), receive(SyncGroup.Response.class).errorCode());
+    assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void aClientThatDoesNotReadIsIdleThoughResponsesWait() {
+    opening.open();
+    connection
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext ctx) {}
+            });
+    sync();
+    sync();
+    syncs.forEach(sync -> sync.send(synced(500_000)));
+    pass(0);
+
+    pass(MAX_IDLE_MS);
+
+    assertFalse(connection.isOpen());
+  }
+
+  private static SyncGroup.Response synced(int assignmentBytes) {
+    return new SyncGroup.Response(0, (short) 0, null, null, Bytes.wrap(new byte[assignmentBytes]));
+  }
+
+  private void sync() {
+    send(
+        ApiKey.SYNC_GROUP,
+        SyncGroup.Request.class,
+        new SyncGroup.Request("group", 1, "member", null, null, null, List.of()));
+  }
+
+  private <Q extends Record> void send(ApiKey api, Class<Q> type, Q request) {
+    RequestHeader header = new RequestHeader(api, VERSION, 1, "client");
+    connection.writeInbound(
+        OutboundFrame.request(connection.alloc(), header, codecs.of(type, VERSION), request)
+            .whole());
+  }
+
+  private <R extends Record> R receive(Class<R> type) {
+    ByteBuf frame = connection.readOutbound();
+    try {
+      return codecs.of(type, VERSION).read(frame.skipBytes(2 * Integer.BYTES));
+    } finally {
+      frame.release();
+    }
+  }
+
+  private void endInput() {
+    connection.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+    pass(0);
+  }
+
+  private void pass(long ms) {
+    time.advanceMillis(ms);
+    do {
+      connection.runPendingTasks();
+    } while (connection.hasPendingTasks());
+  }
+
+  private record Waiting<Q extends Record, R extends Record>(
+      ApiKey api, Class<Q> requestType, Class<R> responseType, List<Answer<R>> answers)
+      implements Handler<Q, R> {
+    @Override
+    public void handle(RequestContext context, Q request, Answer<R> answer) {
+      answers.add(answer);
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.castellan.server.net;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Which connections a listener admits when file descriptors run short. */
+class GateKeeperTest {
+  /** Of 1,024 descriptors on two cores: less 136 in reserve, 128 for new logs, 3 steps of 16. */
+  private static final int CLIENTS = 712;
+
+  private final MockTicker time = Ticker.newMockTicker();
+  private final DescriptorBudget budget = new DescriptorBudget(1024, 2);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(GateKeeper.class);
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private final List<EmbeddedChannel> admitted = new ArrayList<>();
+
+  @BeforeEach
+  void captureLog() {
+    lines.start();
+    logger.addAppender(lines);
+  }
+
+  @AfterEach
+  void releaseLog() {
+    logger.detachAppender(lines);
+  }
+
+  @Test
+  void clientsAreRejectedFirstThenQuietListenersThenTheQuorum() {
+    assertEquals(CLIENTS, connect(listener(AcceptGate.OPEN), 1000));
+    assertEquals(DescriptorBudget.QUIET_CONNECTIONS, connect(listener(AcceptGate.OPEN), 100));
+    assertEquals(
+        3 * 16 - DescriptorBudget.QUIET_CONNECTIONS, connect(listener(AcceptGate.QUORUM), 100));
+    assertEquals(0, connect(listener(AcceptGate.OPEN), 1));
+  }
+
+  @Test
+  void aClosedConnectionMakesRoomForAnother() {
+    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    connect(listener, 1000);
+    admitted.get(0).close();
+    assertEquals(1, connect(listener, 5));
+  }
+
+  @Test
+  void openLogFilesLeaveLessForConnectionsAndMayOutgrowTheirRoom() {
+    budget.addLogFiles(300);
+    assertEquals(CLIENTS - 300, connect(listener(AcceptGate.OPEN), 1000));
+    budget.addLogFiles(128 + 3 * 16);
+    assertFalse(budget.isExhausted());
+    budget.addLogFiles(1);
+    assertTrue(budget.isExhausted());
+  }
+
+  @Test
+  void rejectionsAreLoggedOnceInTenSecondsWithTheLimitAndTheRemedy() {
+    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    connect(listener, CLIENTS + 50);
+    assertEquals(1, lines.list.size());
+    time.advance(10, TimeUnit.SECONDS);
+    connect(listener, 50);
+    assertEquals(2, lines.list.size());
+    String line = lines.list.get(1).getFormattedMessage();
+    assertTrue(line.contains("ulimit -n") && line.endsWith("openFileLimit=1024 rejected=51"), line);
+  }
+
+  @Test
+  void aFailedAcceptIsRetriedAfterAPauseAndLoggedOnce() {
+    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    for (int i = 0; i < 5; i++) {
+      listener.pipeline().fireExceptionCaught(new IOException("Too many open files"));
+      listener.checkException();
+      assertFalse(listener.config().isAutoRead());
+      time.advanceMillis(GateKeeper.RETRY_MS);
+      listener.runPendingTasks();
+      assertTrue(listener.config().isAutoRead());
+    }
+    assertEquals(1, lines.list.size());
+  }
+
+  private EmbeddedChannel listener(AcceptGate gate) {
+    return EmbeddedChannel.builder()
+        .ticker(time)
+        .handlers(new GateKeeper(gate, () -> budget))
+        .build();
+  }
+
+  /** Returns how many were admitted; the others must have been closed. */
+  private int connect(EmbeddedChannel listener, int count) {
+    int before = admitted.size();
+    for (int i = 0; i < count; i++) {
+      EmbeddedChannel connection = new EmbeddedChannel();
+      listener.writeInbound(connection);
+      boolean passed = listener.readInbound() != null;
+      assertEquals(passed, connection.isOpen());
+      if (passed) {
+        admitted.add(connection);
+      }
+    }
+    return admitted.size() - before;
+  }
+}

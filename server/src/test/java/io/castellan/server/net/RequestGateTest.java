@@ -1,0 +1,338 @@
+package io.castellan.server.net;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backpressure, turns, the end of input and the buffer budget, on a mock clock. */
+class RequestGateTest {
+  private static final int MIB = 1 << 20;
+
+  private final MockTicker time = Ticker.newMockTicker();
+  private final BufferBudget budget = new BufferBudget(5L * MIB);
+  private final List<Connection> connections = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    connections.forEach(connection -> connection.channel.finishAndReleaseAll());
+  }
+
+  @Test
+  void requestsThatWereReadAreNotDispatchedBeyondTheLimit() {
+    Connection connection = new Connection(3);
+    connection.receive(10);
+    assertEquals(3, connection.requests.size());
+    assertFalse(connection.channel.config().isAutoRead());
+
+    connection.requests.get(0).skip();
+    connection.runTasks();
+    assertEquals(4, connection.requests.size());
+
+    for (int i = 1; i < 10; i++) {
+      connection.requests.get(i).skip();
+      connection.runTasks();
+    }
+    assertEquals(List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9), connection.ids);
+    assertTrue(connection.channel.config().isAutoRead());
+  }
+
+  @Test
+  void nothingIsDispatchedWhileThePeerDoesNotRead() {
+    Connection connection = new Connection(100);
+    connection.stopReading();
+    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB]));
+    connection.receive(50);
+    assertEquals(1, connection.requests.size());
+  }
+
+  @Test
+  void largeResponsesBehindAWaitingRequestPauseTheInput() {
+    Connection connection = new Connection(100);
+    connection.receive(1);
+    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
+    connection.receive(6);
+    assertEquals(1 + 2, connection.requests.size());
+
+    connection.requests.get(0).skip();
+    connection.runTasks();
+    assertEquals(1 + 6, connection.requests.size());
+  }
+
+  @Test
+  void aTurnEndsAfterSoManyRequests() {
+    Connection connection = new Connection(Integer.MAX_VALUE);
+    int turn = RequestGate.MAX_TURN_CHUNKS;
+    connection.receive(2 * turn + 1);
+    assertEquals(List.of(turn, 2 * turn, 2 * turn + 1), connection.turnEnds);
+  }
+
+  @Test
+  void aTurnEndsEarlyWhenRequestsAreSlow() {
+    Connection connection = new Connection(Integer.MAX_VALUE);
+    connection.onRequest = reply -> time.advance(600, TimeUnit.MICROSECONDS);
+    connection.receive(5);
+    assertEquals(List.of(2, 4, 5), connection.turnEnds);
+  }
+
+  @Test
+  void theEndOfInputIsAnnouncedAtOnceAndClosesAfterTheLastResponse() {
+    Connection connection = new Connection(1);
+    connection.receive(2);
+    connection.endInput();
+    assertEquals(List.of(InputEvent.CLOSED), connection.events);
+
+    connection.requests.get(0).send("first");
+    connection.runTasks();
+    assertEquals(List.of(InputEvent.CLOSED, InputEvent.DRAINED), connection.events);
+    assertTrue(connection.channel.isOpen());
+
+    connection.requests.get(1).send("second");
+    connection.runTasks();
+    assertEquals("first", connection.channel.readOutbound());
+    assertEquals("second", connection.channel.readOutbound());
+    assertFalse(connection.channel.isOpen());
+  }
+
+  @Test
+  void aPausedConnectionThatIsOwedNothingClosesAtTheEndOfInput() {
+    Connection connection = new Connection(1);
+    connection.replies.pause(true);
+    connection.endInput();
+    assertFalse(connection.channel.isOpen());
+  }
+
+  @Test
+  void heldInputIsReleasedWhenTheConnectionCloses() {
+    Connection connection = new Connection(1);
+    ByteBuf input = connection.receive(5);
+    assertEquals(1, input.refCnt());
+    connection.channel.close();
+    assertEquals(0, input.refCnt());
+  }
+
+  @Test
+  void aHalfClosedPeerThatDoesNotReadIsClosedAfterOnePeriod() {
+    Connection connection = backedUp(1);
+    connection.replies.next(); // so that nothing more is written
+    connection.endInput();
+    connection.pass(StallTimer.PERIOD_MS - 1);
+    assertTrue(connection.channel.isOpen());
+    connection.pass(1);
+    assertFalse(connection.channel.isOpen());
+  }
+
+  @Test
+  void aHalfClosedConnectionDoesNotWaitForeverForItsResponse() {
+    Connection connection = new Connection(1);
+    connection.receive(1);
+    connection.endInput();
+    for (int i = 0; i < StallTimer.MAX_SILENT_PERIODS; i++) {
+      assertTrue(connection.channel.isOpen());
+      connection.pass(StallTimer.PERIOD_MS);
+    }
+    assertFalse(connection.channel.isOpen());
+  }
+
+  @Test
+  void overTheBudgetTheLongestStalledConnectionsAreClosed() {
+    for (int i = 0; i < 4; i++) {
+      backedUp(2);
+    }
+    assertEquals(List.of(false, false, true, true), openConnections());
+  }
+
+  @Test
+  void aConnectionThatHasCaughtUpIsSpared() {
+    backedUp(2).channel.unsafe().flush(); // as when the socket becomes writable
+    for (int i = 0; i < 3; i++) {
+      backedUp(2);
+    }
+    assertEquals(List.of(true, false, true, true), openConnections());
+  }
+
+  @Test
+  void aClosedConnectionGivesItsShareBack() {
+    backedUp(2);
+    backedUp(2).channel.close();
+    backedUp(2);
+    assertEquals(List.of(true, false, true), openConnections());
+  }
+
+  @Test
+  void oneResponseMayExceedTheBudget() {
+    assertTrue(backedUp(6).channel.isOpen());
+  }
+
+  @Test
+  void eventsForAPeerThatDoesNotReadCountTowardsTheBudget() {
+    Connection watcher = backedUp(1);
+    backedUp(1);
+    for (int i = 0; i < 4; i++) {
+      watcher.replies.push(Unpooled.wrappedBuffer(new byte[MIB]));
+      watcher.runTasks();
+    }
+    assertEquals(List.of(false, true), openConnections());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 5, 7, 100})
+  void framingFindsEveryFrameEndHoweverTheStreamIsSplit(int readBytes) {
+    ByteBuf stream = Unpooled.buffer();
+    List<Integer> ends = new ArrayList<>();
+    for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {
+      ends.add(stream.writeInt(length).writeZero(length).writerIndex());
+    }
+    Framing framing = Framing.lengthPrefixed(1);
+    int position = 0;
+    while (stream.isReadable()) {
+      ByteBuf read = stream.readSlice(Math.min(readBytes, stream.readableBytes()));
+      while (read.isReadable()) {
+        int bytes = framing.nextChunkBytes(read);
+        assertEquals(Math.min(ends.get(0) - position, read.readableBytes()), bytes);
+        read.skipBytes(bytes);
+        position += bytes;
+        ends.remove(Integer.valueOf(position));
+      }
+    }
+    assertEquals(List.of(), ends);
+  }
+
+  private List<Boolean> openConnections() {
+    return connections.stream().map(connection -> connection.channel.isOpen()).toList();
+  }
+
+  private Connection backedUp(int mib) {
+    Connection connection = new Connection(10);
+    connection.stopReading();
+    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[mib * MIB]));
+    connection.receive(1);
+    return connection;
+  }
+
+  /** A server's pipeline for requests that consist of a number. */
+  private final class Connection extends ChannelInboundHandlerAdapter {
+    final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
+    final ReplyQueue replies;
+    final List<Reply> requests = new ArrayList<>();
+    final List<Integer> ids = new ArrayList<>();
+    final List<Integer> turnEnds = new ArrayList<>();
+    final List<Object> events = new ArrayList<>();
+    Consumer<Reply> onRequest = reply -> {};
+
+    Connection(int maxOutstanding) {
+      RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(1), budget);
+      replies =
+          new ReplyQueue(
+              gate,
+              maxOutstanding,
+              Long.MAX_VALUE,
+              message -> message instanceof ByteBuf bytes ? bytes.readableBytes() : 0,
+              ReferenceCountUtil::release,
+              channel.eventLoop());
+      gate.install(false);
+      channel.pipeline().addLast(this);
+      connections.add(this);
+    }
+
+    ByteBuf receive(int count) {
+      ByteBuf input = Unpooled.buffer();
+      for (int i = 0; i < count; i++) {
+        input.writeInt(Integer.BYTES).writeInt(i);
+      }
+      channel.writeInbound(input);
+      runTasks();
+      return input;
+    }
+
+    void endInput() {
+      channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+      runTasks();
+    }
+
+    /** What is written stays in the channel's buffer from now on. */
+    void stopReading() {
+      channel
+          .pipeline()
+          .addFirst(
+              new ChannelOutboundHandlerAdapter() {
+                @Override
+                public void flush(ChannelHandlerContext ctx) {
+                  ctx.channel().unsafe().outboundBuffer().addFlush();
+                }
+              });
+    }
+
+    void pass(long ms) {
+      time.advanceMillis(ms);
+      runTasks();
+    }
+
+    void runTasks() {
+      do {
+        channel.runPendingTasks();
+      } while (channel.hasPendingTasks());
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      ByteBuf frame = (ByteBuf) message;
+      ids.add(frame.skipBytes(Integer.BYTES).readInt());
+      frame.release();
+      Reply reply = replies.next();
+      requests.add(reply);
+      onRequest.accept(reply);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+      turnEnds.add(requests.size());
+      replies.onReadComplete();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+      replies.onWritabilityChanged();
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      events.add(event);
+      if (event == InputEvent.DRAINED) {
+        replies.onInputDrained();
+      }
+    }
+
+    /** Writes that are unsent at the close fail. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+      if (!(cause instanceof ClosedChannelException)) {
+        ctx.fireExceptionCaught(cause);
+      }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+      replies.onInactive();
+    }
+  }
+}
