@@ -16,7 +16,11 @@ public interface Authorizer {
 
         @Override
         public boolean allows(
-            ConnectionIdentity who, Operation operation, ResourceType type, String name) {
+            ConnectionIdentity who,
+            ApiKey api,
+            Operation operation,
+            ResourceType type,
+            String name) {
           return true;
         }
 
@@ -35,14 +39,9 @@ public interface Authorizer {
   /** Whether there are rules at all. */
   boolean isConfigured();
 
-  /** Whether somebody may do something to a resource. */
-  boolean allows(ConnectionIdentity who, Operation operation, ResourceType type, String name);
-
   /** Whether a client may do something to a resource; a denial is logged with the request's API. */
-  default boolean allows(
-      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
-    return grants(who, operation, type, name);
-  }
+  boolean allows(
+      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name);
 
   /**
    * The same without a word in the log: for lists of what somebody may see or do, of which the rest

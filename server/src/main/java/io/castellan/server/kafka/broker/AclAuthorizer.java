@@ -44,12 +44,6 @@ final class AclAuthorizer implements Authorizer {
 
   @Override
   public boolean allows(
-      ConnectionIdentity who, Operation operation, ResourceType type, String name) {
-    return grants(who, operation, type, name);
-  }
-
-  @Override
-  public boolean allows(
       ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
     boolean allowed = grants(who, operation, type, name);
     if (!allowed) {

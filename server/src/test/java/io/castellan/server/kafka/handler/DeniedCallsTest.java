@@ -49,7 +49,7 @@ final class DeniedCallsTest {
 
     @Override
     public boolean allows(
-        ConnectionIdentity who, Operation operation, ResourceType type, String name) {
+        ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
       return operations.contains(operation);
     }
 
