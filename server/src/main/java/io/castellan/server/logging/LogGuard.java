@@ -45,9 +45,11 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
           SERVER + "storage.",
           SERVER + "kafka.cluster.",
           SERVER + "kafka.controller.",
+          SERVER + "kafka.group.GroupDeletions",
           SERVER + "kafka.log.",
           SERVER + "kafka.partition.",
           SERVER + "kafka.shard.",
+          SERVER + "kafka.txn.TxnUpkeep",
           SERVER + "zk.session.",
           SERVER + "zk.store.");
 
