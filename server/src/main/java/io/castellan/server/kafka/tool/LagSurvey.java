@@ -12,6 +12,7 @@ import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.GroupLag;
 import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.logging.LogText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -141,7 +142,7 @@ final class LagSurvey {
 
     /** Something cannot be told. */
     private void miss(String what, ErrorCode why) {
-      gaps.add(what + ": " + why);
+      gaps.add(LogText.escape(what) + ": " + why);
       passing |= PASSING.contains(why);
     }
 

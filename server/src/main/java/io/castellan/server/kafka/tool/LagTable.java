@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.tool;
 
 import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.logging.LogText;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,7 +65,7 @@ final class LagTable {
     Map<String, Line> lines = new LinkedHashMap<>();
     for (GroupLag lag : lags) {
       String place = partitions ? lag.partition().toString() : lag.partition().topic();
-      Line line = new Line(lag.group(), place, lag.committed(), lag.records());
+      Line line = new Line(LogText.escape(lag.group()), place, lag.committed(), lag.records());
       lines.merge(line.name(), line, Line::plus);
     }
     List<Line> sorted = new ArrayList<>(lines.values());

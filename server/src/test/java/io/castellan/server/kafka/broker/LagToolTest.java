@@ -51,6 +51,8 @@ class LagToolTest {
       assertEquals(
           "castellan: not told: group none: GROUP_ID_NOT_FOUND",
           told(1, "--bootstrap-server", server, "--group", "none").get(1));
+      commit(server, "a\nb\033[2J", 0);
+      assertTrue(told(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));
     }
     assertEquals(
         List.of("castellan: --what: unknown option"), told(2, "--what"), "wrong arguments");
