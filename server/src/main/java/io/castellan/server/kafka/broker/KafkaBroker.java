@@ -1,17 +1,21 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.AuthorizerZooKeeper;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
 import io.castellan.server.config.TokenSettings;
 import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.AdvertisedWatch;
 import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.Authorizer;
 import io.castellan.server.kafka.ClientCensus;
 import io.castellan.server.kafka.Opening;
+import io.castellan.server.kafka.controller.AclSession;
+import io.castellan.server.kafka.controller.AclStore;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.kafka.controller.MemberIdentity;
 import io.castellan.server.kafka.controller.MemberSettings;
@@ -58,8 +62,10 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.PacedExecutor;
 import io.castellan.server.lane.SharedQueue;
+import io.castellan.server.net.ChannelSecurity;
 import io.castellan.server.net.SlowTasks;
 import io.castellan.server.net.Transport;
+import io.castellan.server.tls.Tls;
 import io.castellan.server.zkclient.ZkServers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -198,14 +204,15 @@ public final class KafkaBroker implements AutoCloseable {
     bound.change(security.begin(await(security.stored(member))));
     ListenerChanges listenerChanges =
         new ListenerChanges(security, bound, member, watch, upkeepLane);
+    AclStore acls = authorizer == null ? member.accessRules() : aclStore(member);
     if (authorizer != null) {
-      await(member.accessRules().follow());
-      authorizer.follow(member.accessRules()::table);
+      await(acls.follow());
+      authorizer.follow(acls::table);
     }
     await(member.readUsers());
     await(tokens.follow(member, upkeepLane));
     tokens.serve(table, member);
-    SecurityApis.serve(table, member);
+    SecurityApis.serve(table, member, acls);
 
     DynamicSettings settings = new DynamicSettings(config.settings(), identity.brokerId());
     await(settings.begin(member.entityAdmin()));
@@ -438,6 +445,23 @@ public final class KafkaBroker implements AutoCloseable {
             links,
             controllerLane,
             directories.online().get(0).path().resolve(SESSION_FILE)));
+  }
+
+  /** The ACLs in the broker's ZooKeeper, or in the one that the authorizer's own keys name. */
+  private AclStore aclStore(ClusterMember member) throws Exception {
+    ZooKeeperConnect own = AuthorizerZooKeeper.of(config.settings(), config.zooKeeper());
+    if (own == null) {
+      return member.accessRules();
+    }
+    ChannelSecurity security =
+        own.tls() == null ? ChannelSecurity.NONE : Tls.open(own.tls()).ofClient();
+    ZkServers servers =
+        ZkServers.tcp(
+            add(Transport.open("acl-zk-client", 1)).securedBy(security),
+            own.servers().stream()
+                .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
+                .toList());
+    return await(add(new AclSession(own, servers, lane("acl"))).open());
   }
 
   private Partitions openPartitions(

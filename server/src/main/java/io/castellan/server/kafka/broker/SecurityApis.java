@@ -18,8 +18,7 @@ final class SecurityApis {
   private SecurityApis() {}
 
   /** Adds it to what is served. */
-  static void serve(ApiTable table, ClusterMember member) {
-    AclStore accessRules = member.accessRules();
+  static void serve(ApiTable table, ClusterMember member, AclStore accessRules) {
     table.serve(new SaslHandshakeHandler());
     table.serve(new SaslAuthenticateHandler());
     table.serve(new DescribeUserScramCredentialsHandler(member::image));

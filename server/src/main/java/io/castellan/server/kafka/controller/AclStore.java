@@ -109,10 +109,15 @@ public final class AclStore {
       return;
     }
     String parent = NOTICES.get(index);
-    reader.names(
+    znodes.children(
         parent,
-        names -> {
-          for (String name : names) {
+        true,
+        result -> {
+          if (!result.isOk()) {
+            onListFailure(parent, result.error());
+            return;
+          }
+          for (String name : result.get().children()) {
             lastSequences.merge(parent, AclChangeZnode.sequence(name), Math::max);
           }
           watch(index + 1, done);
@@ -139,8 +144,9 @@ public final class AclStore {
                     for (String name : result.get().children()) {
                       found.add(new ResourcePattern(parent.type(), name, parent.prefixed()));
                     }
-                  } else {
-                    onFailure(result.error());
+                  } else if (result.error() != KeeperError.NO_NODE) {
+                    onListFailure(
+                        AclZnode.parent(parent.type(), parent.prefixed()), result.error());
                   }
                   next.run();
                 }),
@@ -178,6 +184,26 @@ public final class AclStore {
     lane.execute(done);
   }
 
+  /**
+   * A partial list would open the resources that it lacks, so the ACLs loaded before stay in force,
+   * and a broker that has none does not start. After a session expiry, the next session reloads.
+   */
+  private void onListFailure(String path, KeeperError error) {
+    gathered = null;
+    if (error == KeeperError.SESSION_EXPIRED) {
+      return;
+    }
+    String problem =
+        "Cannot load ACLs: listing "
+            + path
+            + " in ZooKeeper failed with "
+            + error
+            + ". Check that the broker's ZooKeeper identity may create and read this znode";
+    if (!known.completeExceptionally(new MembershipException(problem))) {
+      log.error("{}, then restart the broker. The ACLs loaded before stay in force", problem);
+    }
+  }
+
   /** Without its session a reading is worth nothing: the next session begins another. */
   private void onFailure(KeeperError error) {
     if (error == KeeperError.SESSION_EXPIRED) {
@@ -191,7 +217,13 @@ public final class AclStore {
     }
     if (!read.isOk()) {
       onFailure(read.error());
-      return lists.getOrDefault(pattern, Set.of());
+      if (read.error() == KeeperError.NO_AUTH) {
+        log.error(
+            "ZooKeeper denied reading the ACLs of a resource. Its previous ACLs stay in force; without"
+                + " any, only super users have access. Check the znode's permissions path={}",
+            AclZnode.path(pattern));
+      }
+      return lists.getOrDefault(pattern, NOBODY);
     }
     try {
       return AclZnode.read(AclZnode.path(pattern), read.get().data());
