@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.config.BrokerLayers;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.DynamicKeys;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -11,6 +12,7 @@ import io.castellan.server.kafka.partition.PartitionHost;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -28,6 +30,7 @@ final class DynamicSettings {
   private final String brokerId;
   private final List<Consumer<Settings>> followers = new CopyOnWriteArrayList<>();
   private volatile Settings effective;
+  private Set<String> seenKeys = Set.of();
 
   DynamicSettings(Settings file, int brokerId) {
     this.file = file;
@@ -107,6 +110,7 @@ final class DynamicSettings {
         && own.equals(before.brokerConfig(brokerId))) {
       return;
     }
+    logKeysWithoutEffect(forAll, own);
     try {
       checkFetched(forAll, own);
       Settings changed = usable(forAll, own, DynamicSettings::passOver);
@@ -124,6 +128,19 @@ final class DynamicSettings {
         .forEach(topic -> partitions.updateTopicConfig(topic, after.topicConfig(topic)));
     followers.forEach(follower -> follower.accept(effective));
     log.info("broker settings taken up default={} own={}", forAll.keySet(), own.keySet());
+  }
+
+  /** Logs each key once for as long as it stays set. */
+  private void logKeysWithoutEffect(Map<String, String> forAll, Map<String, String> own) {
+    Set<String> names = new TreeSet<>(forAll.keySet());
+    names.addAll(own.keySet());
+    for (String name : names) {
+      String reason = seenKeys.contains(name) ? null : DynamicKeys.whyWithoutEffect(name);
+      if (reason != null) {
+        log.warn("Dynamic broker config is stored but has no effect: {} key={}", reason, name);
+      }
+    }
+    seenKeys = names;
   }
 
   private static void passOver(String problem) {

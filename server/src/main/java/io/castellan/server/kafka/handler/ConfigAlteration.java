@@ -7,6 +7,7 @@ import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicKeys;
 import io.castellan.server.config.DynamicListeners;
+import io.castellan.server.config.DynamicUpdate;
 import io.castellan.server.config.ReplicationRates;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.config.StoredPasswords;
@@ -142,13 +143,7 @@ final class ConfigAlteration {
 
   private static void checkDynamic(String broker, Collection<String> names)
       throws RefusedException {
-    refuse(
-        names,
-        name ->
-            !DynamicKeys.acts(name)
-                && !DynamicKeys.isUnknown(name)
-                && !DynamicKeys.isOfStores(name),
-        "Cannot update these configs dynamically");
+    refuse(names, DynamicKeys::isReadOnly, "Cannot update these configs dynamically");
     refuse(
         names,
         name -> DynamicKeys.isOfStores(name) && !DynamicKeys.acts(name),
@@ -189,12 +184,8 @@ final class ConfigAlteration {
       throw new RefusedException(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
     }
     try {
-      BrokerLayers then =
-          BrokerLayers.usable(
-              now.file(),
-              name.isEmpty() ? after : now.dynamicDefault(),
-              name.isEmpty() ? now.dynamicBroker() : after,
-              passedOver -> {});
+      BrokerLayers then = replaced(now, name, after);
+      DynamicUpdate.check(replaced(now, name, before).effective(), then.effective());
       SocketLimits.of(then.effective());
       TopicConfig.of(Map.of(), then.effective());
       CleanerSettings.checkChange(now.effective(), then.effective());
@@ -209,6 +200,15 @@ final class ConfigAlteration {
       Map<String, String> other = name.isEmpty() ? stored.dynamicBroker() : stored.dynamicDefault();
       throw invalid(name, BrokerLayers.told(e, now.file(), List.of(after, other)));
     }
+  }
+
+  /** The layers with one replaced: a broker's own, or the cluster default for an empty name. */
+  private static BrokerLayers replaced(BrokerLayers now, String name, Map<String, String> layer) {
+    return BrokerLayers.usable(
+        now.file(),
+        name.isEmpty() ? layer : now.dynamicDefault(),
+        name.isEmpty() ? now.dynamicBroker() : layer,
+        skipped -> {});
   }
 
   private static RefusedException invalid(String broker, String why) {

@@ -89,7 +89,7 @@ class BrokerTrioTest {
         KafkaProducer<Integer, Integer> producer = trio.producer()) {
       admin.createTopics(List.of(new NewTopic("t", BrokerTrio.PARTITIONS, (short) 3))).all().get();
       int next = 0;
-      for (String fetchers : List.of("3", "1", "8", "2")) {
+      for (String fetchers : List.of("2", "3", "1", "2")) {
         ConfigEntry entry = new ConfigEntry("num.replica.fetchers", fetchers);
         admin
             .incrementalAlterConfigs(

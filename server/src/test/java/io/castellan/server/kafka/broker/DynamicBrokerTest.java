@@ -114,7 +114,7 @@ class DynamicBrokerTest {
     for (Map.Entry<String, String> wrong :
         Map.of(
                 "log.dirs", "/elsewhere", // read only
-                "num.io.threads", "9", // changes nothing here
+                "num.io.threads", "17", // more than double
                 "max.connections", "-7",
                 "log.cleanup.policy", "shred")
             .entrySet()) {

@@ -41,18 +41,34 @@ final class BrokerSettingsTest {
 
   /** Tools up to 3.x read all that is set, and send it along with what they change. */
   @Test
-  void whatHasNoEffectHereMayStayAndGoButNotCome() throws Exception {
-    store(Map.of("num.io.threads", "16", "log.retention.ms", "never"));
+  void aStoredReadOnlyKeyMayStayOrBeDeletedButNotBeSet() throws Exception {
+    store(Map.of("num.partitions", "16", "log.retention.ms", "never"));
 
-    assertEquals("0 null", replace(Map.of("num.io.threads", "16", "log.retention.ms", "7200000")));
-    assertEquals(Map.of("num.io.threads", "16", "log.retention.ms", "7200000"), stored());
-    String refused = "42 Cannot update these configs dynamically: Set(num.io.threads)";
-    assertEquals(refused, replace(Map.of("num.io.threads", "17")));
-    assertEquals(refused, alter("num.io.threads", 0, "17"));
+    assertEquals("0 null", replace(Map.of("num.partitions", "16", "log.retention.ms", "7200000")));
+    assertEquals(Map.of("num.partitions", "16", "log.retention.ms", "7200000"), stored());
+    String refused = "42 Cannot update these configs dynamically: Set(num.partitions)";
+    assertEquals(refused, replace(Map.of("num.partitions", "17")));
+    assertEquals(refused, alter("num.partitions", 0, "17"));
 
-    assertEquals("0 null", alter("num.io.threads", 1, null));
+    assertEquals("0 null", alter("num.partitions", 1, null));
     assertEquals(Map.of("log.retention.ms", "7200000"), stored());
-    assertEquals(refused, replace(Map.of("num.io.threads", "16")));
+    assertEquals(refused, replace(Map.of("num.partitions", "16")));
+  }
+
+  @Test
+  void keysWithoutEffectAreStoredAfterApachesValidation() throws Exception {
+    assertEquals("0 null", alter("num.io.threads", 0, "16"));
+    assertEquals(Map.of("num.io.threads", "16"), stored());
+    assertEquals("0 null", alter("listener.name.plaintext.num.network.threads", 0, "4"));
+    assertTrue(alter("num.io.threads", 0, "33").endsWith("double the current value 16"));
+    assertTrue(alter("num.io.threads", 0, "7").endsWith("half the current value 16"));
+    assertTrue(alter("num.replica.fetchers", 0, "0").endsWith("should be at least 1"));
+    assertTrue(alter("background.threads", 0, "many").contains("Not a number"));
+    assertTrue(alter("log.local.retention.ms", 0, "-1").contains("Value must not be -1"));
+    assertTrue(alter("sasl.kerberos.kinit.cmd", 0, "kinit").contains("broker id must be"));
+    assertEquals(
+        "42 Cannot update these configs dynamically: Set(super.users)",
+        alter("super.users", 0, "User:a"));
   }
 
   @Test

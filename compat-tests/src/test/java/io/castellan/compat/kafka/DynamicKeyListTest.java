@@ -1,0 +1,62 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.StockRelease;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.DynamicKeys;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Compares the broker keys that may change at run time with the lists in Apache Kafka's jars. */
+class DynamicKeyListTest {
+  @Test
+  void theSameKeysAreDynamicInTheSameScope() throws Exception {
+    Map<String, String> apache =
+        updateModes(StockRelease.KAFKA_3_9_2, "kafka.server.DynamicBrokerConfig$");
+    apache.putAll(
+        updateModes(
+            StockRelease.KAFKA_4_4_0, "org.apache.kafka.server.config.DynamicBrokerConfig"));
+    assertTrue(apache.size() > 80, apache::toString);
+
+    List<String> names = new ArrayList<>(ConfigTable.broker().names());
+    names.addAll(apache.keySet());
+    Map<String, String> castellan = new TreeMap<>();
+    for (String name : names) {
+      if (!DynamicKeys.isReadOnly(name)) {
+        castellan.put(name, DynamicKeys.isOfOneBroker(name) ? "per-broker" : "cluster-wide");
+      }
+    }
+    assertEquals(apache, castellan);
+  }
+
+  private static Map<String, String> updateModes(StockRelease release, String className)
+      throws Exception {
+    List<URL> jars = new ArrayList<>();
+    for (Path jar : release.jars()) {
+      jars.add(jar.toUri().toURL());
+    }
+    Thread thread = Thread.currentThread();
+    ClassLoader previous = thread.getContextClassLoader();
+    try (URLClassLoader loader =
+        new URLClassLoader(jars.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      thread.setContextClassLoader(loader);
+      Class<?> type = loader.loadClass(className);
+      // A Scala object is the one instance of its class.
+      Object instance = className.endsWith("$") ? type.getField("MODULE$").get(null) : null;
+      Map<?, ?> modes = (Map<?, ?>) type.getMethod("dynamicConfigUpdateModes").invoke(instance);
+      Map<String, String> copy = new TreeMap<>();
+      modes.forEach((name, mode) -> copy.put((String) name, (String) mode));
+      return copy;
+    } finally {
+      thread.setContextClassLoader(previous);
+    }
+  }
+}
