@@ -32,6 +32,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     if (!(event instanceof SslHandshakeCompletionEvent completion)) {
       context.fireUserEventTriggered(event);
     } else if (completion.isSuccess()) {
+      RenegotiationGuard.install(context);
       handshake.onSecured(certificate(context));
       context.pipeline().remove(this);
     } else {
