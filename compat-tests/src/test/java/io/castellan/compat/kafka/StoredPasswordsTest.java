@@ -57,6 +57,7 @@ class StoredPasswordsTest {
             "advertised.listeners=" + listeners,
             "password.encoder.secret=of-the-cluster",
             "ssl.keystore.type=PKCS12",
+            "ssl.allow.dn.changes=true",
             KEYS + "location=" + first.keys());
     try (ToolRunner tools = new ToolRunner(RELEASE);
         ServerProcess zooKeeper =

@@ -5,6 +5,8 @@ import io.castellan.server.config.TlsSettings.ClientCertificates;
 /** Reads the {@code ssl.} keys of a broker. */
 final class KafkaTls {
   private static final String CLIENT_AUTH = "ssl.client.auth";
+  private static final String DEFAULT_ENGINE_FACTORY =
+      "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory";
 
   private KafkaTls() {}
 
@@ -14,9 +16,20 @@ final class KafkaTls {
    * @param protocol the listener's security protocol
    */
   static TlsSettings of(ListenerKeys keys, String protocol) {
-    if (!keys.textOrEmpty("ssl.engine.factory.class").isEmpty()) {
+    String factory = keys.textOrEmpty("ssl.engine.factory.class");
+    if (!factory.isEmpty() && !factory.equals(DEFAULT_ENGINE_FACTORY)) {
       throw new ConfigException(
           "ssl.engine.factory.class: classes written for stock cannot be loaded");
+    }
+    String providers = keys.textOrEmpty("security.providers");
+    if (!providers.isEmpty()) {
+      throw new ConfigException(
+          "security.providers is set to "
+              + providers
+              + ", but Apache Kafka plug-ins cannot be loaded and listener "
+              + keys.listener()
+              + " would use TLS without them. Remove the key, and register the provider in the"
+              + " JVM's java.security file instead");
     }
     return new TlsSettings(
         keyStore(keys),
@@ -27,7 +40,23 @@ final class KafkaTls {
         new TlsSettings.Names(
             !keys.textOrEmpty("ssl.endpoint.identification.algorithm").isEmpty(), false, false),
         new TlsSettings.Revocation(false, false),
-        true);
+        true,
+        algorithms(keys));
+  }
+
+  private static TlsSettings.Algorithms algorithms(ListenerKeys keys) {
+    TlsSettings.Algorithms unset = TlsSettings.Algorithms.DEFAULT;
+    return new TlsSettings.Algorithms(
+        configured(keys, "ssl.protocol", unset.protocol()),
+        configured(keys, "ssl.provider", unset.provider()),
+        configured(keys, "ssl.keymanager.algorithm", unset.keyManager()),
+        configured(keys, "ssl.trustmanager.algorithm", unset.trustManager()),
+        configured(keys, "ssl.secure.random.implementation", unset.secureRandom()));
+  }
+
+  private static String configured(ListenerKeys keys, String key, String unset) {
+    String value = keys.settings().isSet(keys.name(key)) ? keys.textOrEmpty(key) : "";
+    return value.isEmpty() ? unset : value;
   }
 
   /**

@@ -74,11 +74,7 @@ public record ListenerSecurity(
         jaas.put(mechanism, own);
       }
       maxSessionMs.put(mechanism, Math.max(0, keys.number(mechanism, "connections.max.reauth.ms")));
-      String handler = keys.ofMechanism(mechanism, "sasl.server.callback.handler.class");
-      if (handler != null) {
-        throw new ConfigException(
-            "sasl.server.callback.handler.class: classes written for stock cannot be loaded");
-      }
+      SaslValidators.refuseUnsupported(keys, mechanism);
     }
     return new Sasl(
         mechanisms,

@@ -2,48 +2,100 @@ package io.castellan.server.config;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
 import java.util.List;
+import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the {@code zookeeper.ssl.} keys of a broker: TLS on its connection to ZooKeeper. */
+/**
+ * Reads the TLS settings of a broker's connection to ZooKeeper. As in Apache Kafka (KIP-515), a
+ * {@code zookeeper.ssl.} key that server.properties does not set falls back to the corresponding
+ * system property of ZooKeeper's client.
+ */
 final class ZooKeeperTls {
   private static final String PREFIX = "zookeeper.ssl.";
 
-  private ZooKeeperTls() {}
+  private final Settings settings;
+  private final Properties system;
+
+  private ZooKeeperTls(Settings settings, Properties system) {
+    this.settings = settings;
+    this.system = system;
+  }
 
   /** Null for a plain connection. */
   static @Nullable TlsSettings of(Settings settings) {
-    if (!settings.getBoolean(PREFIX + "client.enable")) {
+    return of(settings, System.getProperties());
+  }
+
+  static @Nullable TlsSettings of(Settings settings, Properties system) {
+    return new ZooKeeperTls(settings, system).read();
+  }
+
+  private @Nullable TlsSettings read() {
+    if (!Boolean.parseBoolean(value("client.enable", "zookeeper.client.secure"))) {
       return null;
     }
-    List<String> protocols = settings.getList(PREFIX + "enabled.protocols");
+    if (!property("context.supplier.class").isEmpty()) {
+      throw new ConfigException(
+          "-Dzookeeper.ssl.context.supplier.class is set, but Apache ZooKeeper plug-ins cannot be"
+              + " loaded. Remove it and set zookeeper.ssl.keystore.location and"
+              + " zookeeper.ssl.truststore.location");
+    }
+    List<String> protocols = list("enabled.protocols", "enabledProtocols");
+    String protocol = value("protocol", PREFIX + "protocol");
+    boolean reverseLookup = Boolean.parseBoolean(property("allowReverseDnsLookup"));
     return new TlsSettings(
-        store(settings, "keystore"),
-        store(settings, "truststore"),
-        // As in stock: those that are enabled, or else the one protocol.
-        protocols.isEmpty() ? List.of(settings.getText(PREFIX + "protocol")) : protocols,
-        settings.getList(PREFIX + "cipher.suites"),
+        store("keystore", "keyStore"),
+        store("truststore", "trustStore"),
+        protocols.isEmpty() && !protocol.equals("TLS") ? List.of(protocol) : protocols,
+        list("cipher.suites", "ciphersuites"),
         ClientCertificates.NONE,
         new TlsSettings.Names(
-            !text(settings, "endpoint.identification.algorithm").isEmpty(), false, true),
+            verifiesHostName(),
+            false,
+            reverseLookup,
+            ZooTls.nameRules(system.getProperty(ZooTls.FIPS_MODE), reverseLookup)),
         new TlsSettings.Revocation(
-            settings.getBoolean(PREFIX + "crl.enable"),
-            settings.getBoolean(PREFIX + "ocsp.enable")),
+            Boolean.parseBoolean(value("crl.enable", PREFIX + "crl")),
+            Boolean.parseBoolean(value("ocsp.enable", PREFIX + "ocsp"))),
         true);
   }
 
-  private static TlsStore store(Settings settings, String name) {
+  private boolean verifiesHostName() {
+    String algorithm = settings.originals().get(PREFIX + "endpoint.identification.algorithm");
+    return algorithm != null
+        ? !algorithm.isBlank()
+        : !property("hostnameVerification").equalsIgnoreCase("false");
+  }
+
+  private TlsStore store(String key, String property) {
+    boolean ownPassword = settings.isSet(PREFIX + key + ".password");
     return new TlsStore(
-        PREFIX + name,
-        text(settings, name + ".location"),
-        text(settings, name + ".type"),
-        text(settings, name + ".password"),
-        "",
+        PREFIX + key,
+        value(key + ".location", PREFIX + property + ".location"),
+        value(key + ".type", PREFIX + property + ".type"),
+        value(key + ".password", PREFIX + property + ".password"),
+        ownPassword ? "" : property(property + ".passwordPath"),
         "",
         "");
   }
 
-  private static String text(Settings settings, String key) {
-    String text = settings.getString(PREFIX + key);
-    return text == null ? "" : text;
+  private List<String> list(String key, String property) {
+    String text = property(property);
+    return settings.isSet(PREFIX + key) || text.isEmpty()
+        ? settings.getList(PREFIX + key)
+        : List.of(text.split("\\s*,\\s*"));
+  }
+
+  /** The key if it is set, else the system property, else the key's default, else empty. */
+  private String value(String key, String property) {
+    String text = settings.isSet(PREFIX + key) ? null : system.getProperty(property);
+    if (text == null) {
+      text = settings.text(PREFIX + key);
+    }
+    return text == null ? "" : text.trim();
+  }
+
+  private String property(String name) {
+    return system.getProperty(PREFIX + name, "").trim();
   }
 }

@@ -44,6 +44,13 @@ public record ZooMonitoring(
               + PROMETHEUS
               + ")");
     }
+    if (prometheus
+        && settings.isSet("metricsProvider.httpsPort")
+        && !settings.isSet("metricsProvider.httpPort")) {
+      throw new ConfigException(
+          "metricsProvider.httpsPort is set, but metrics are served over plain HTTP only. Set"
+              + " metricsProvider.httpPort to accept that, or remove metricsProvider.className");
+    }
     return new ZooMonitoring(
         prometheus,
         settings.getText("metricsProvider.httpHost"),

@@ -1,6 +1,7 @@
 package io.castellan.server.config;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
+import io.castellan.server.config.TlsSettings.NameRules;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,6 +29,8 @@ public record ZooTls(
 
   /** The prefix of the keys of the ports for other servers, and of the admin server's. */
   static final String QUORUM = "zookeeper.ssl.quorum.";
+
+  static final String FIPS_MODE = "zookeeper.fips-mode";
 
   private static final String X509 = "x509";
 
@@ -113,6 +116,7 @@ public record ZooTls(
           prefix + "context.supplier.class: classes written for stock cannot be loaded");
     }
     boolean names = flag(settings, prefix + "hostnameVerification", true);
+    boolean reverseLookup = flag(settings, prefix + "allowReverseDnsLookup", prefix.equals(QUORUM));
     String protocol = settings.getString(prefix + "protocol");
     List<String> protocols = settings.getList(prefix + "enabledProtocols");
     return new TlsSettings(
@@ -125,11 +129,29 @@ public record ZooTls(
         clientCertificates(settings.getString(prefix + "clientAuth")),
         new TlsSettings.Names(
             names,
-            flag(settings, prefix + "clientHostnameVerification", names && namesOfClients),
-            flag(settings, prefix + "allowReverseDnsLookup", true)),
+            names && flag(settings, prefix + "clientHostnameVerification", namesOfClients),
+            reverseLookup,
+            nameRules(settings.originals().get(FIPS_MODE), reverseLookup)),
         new TlsSettings.Revocation(
             flag(settings, prefix + "crl", false), flag(settings, prefix + "ocsp", false)),
         reloads);
+  }
+
+  /**
+   * Apache ZooKeeper uses the JDK's host name check in FIPS mode and its own otherwise. FIPS mode
+   * is on by default in 3.9 and off in 3.8, so without the key certificates valid in either are
+   * valid.
+   *
+   * @param fipsMode the value of {@code zookeeper.fips-mode}; null when unset
+   */
+  static NameRules nameRules(@Nullable String fipsMode, boolean reverseLookup) {
+    if (fipsMode == null) {
+      return NameRules.ZOOKEEPER_LENIENT;
+    }
+    if (!Boolean.parseBoolean(fipsMode.trim())) {
+      return NameRules.ZOOKEEPER;
+    }
+    return reverseLookup ? NameRules.ZOOKEEPER_LENIENT : NameRules.JDK;
   }
 
   private static ClientCertificates clientCertificates(@Nullable String value) {

@@ -7,12 +7,15 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import javax.naming.InvalidNameException;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a certificate is for a host (RFC 6125; RFC 2818 for names in the subject). */
+/**
+ * Compares a certificate with a host name or address by Apache ZooKeeper's rules. Kafka's
+ * connections use the JDK's own check instead.
+ */
 final class HostNames {
   private static final int DNS = 2;
   private static final int ADDRESS = 7;
@@ -23,63 +26,64 @@ final class HostNames {
    * Whether a certificate names this host.
    *
    * @param host a name or an address
+   * @param lenient whether a host name may match the common name of a certificate that has IP
+   *     alternative names only
    */
-  static boolean matches(X509Certificate certificate, String host)
+  static boolean matches(X509Certificate certificate, String host, boolean lenient)
       throws CertificateParsingException {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
     Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
-    boolean named = false;
+    boolean hidesCommonName = false;
     for (List<?> alternative : alternatives == null ? List.<List<?>>of() : alternatives) {
       int kind = (Integer) alternative.get(0);
-      String text = String.valueOf(alternative.get(1));
-      if (kind == ADDRESS && address != null) {
-        if (Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(text))) {
-          return true;
-        }
-      } else if (kind == DNS && address == null && matches(text, host)) {
+      if (kind == (address == null ? DNS : ADDRESS)
+          && matches(String.valueOf(alternative.get(1)), host, address)) {
         return true;
       }
-      named |= kind == DNS || kind == ADDRESS;
+      hidesCommonName |= kind == DNS || (kind == ADDRESS && (address != null || !lenient));
     }
-    if (named) {
-      return false;
-    }
-    String commonName = commonName(certificate);
-    return commonName != null && matches(commonName, host);
+    String commonName = hidesCommonName ? null : commonName(certificate);
+    return commonName != null && matches(commonName, host, address);
   }
 
-  /** One star may stand for the first label, or a part of it. */
-  private static boolean matches(String pattern, String host) {
-    String wanted = pattern.toLowerCase(Locale.ROOT);
+  private static boolean matches(String pattern, String host, byte @Nullable [] address) {
+    return address == null
+        ? matchesName(pattern, host)
+        : Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(pattern));
+  }
+
+  /** The first asterisk of a pattern matches any text within one label. */
+  static boolean matchesName(String pattern, String host) {
+    String wanted = withoutDot(pattern.toLowerCase(Locale.ROOT));
     String given = withoutDot(host.toLowerCase(Locale.ROOT));
     int star = wanted.indexOf('*');
     if (star < 0) {
-      return withoutDot(wanted).equals(given);
+      return wanted.equals(given);
     }
-    int dot = wanted.indexOf('.');
-    int givenDot = given.indexOf('.');
-    // Not "*.com": a star over all of a top-level domain is nobody's.
-    return star < dot
-        && wanted.indexOf('.', dot + 1) > 0
-        && givenDot > 0
-        && wanted.substring(dot).equals(given.substring(givenDot))
+    String suffix = wanted.substring(star + 1);
+    int end = given.length() - suffix.length();
+    return end >= star
         && given.startsWith(wanted.substring(0, star))
-        && given.substring(star, givenDot).endsWith(wanted.substring(star + 1, dot));
+        && given.endsWith(suffix)
+        && !given.substring(star, end).contains(".");
   }
 
   private static String withoutDot(String name) {
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 
+  /** The most specific common name, which is the leftmost one and has the highest index. */
   private static @Nullable String commonName(X509Certificate certificate) {
     try {
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        if (part.getType().equalsIgnoreCase("CN")) {
-          return String.valueOf(part.getValue());
+      LdapName subject = new LdapName(certificate.getSubjectX500Principal().getName());
+      for (int i = subject.size() - 1; i >= 0; i--) {
+        Attribute name = subject.getRdn(i).toAttributes().get("CN");
+        if (name != null) {
+          return String.valueOf(name.get());
         }
       }
       return null;
-    } catch (InvalidNameException e) {
+    } catch (NamingException e) {
       return null;
     }
   }

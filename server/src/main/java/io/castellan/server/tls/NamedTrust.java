@@ -14,9 +14,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Believes what the JDK believes, and then asks whether the certificate names the host that it
- * comes from. The JDK's own check knows a host by the one name that it was called by; members of an
- * ensemble know each other by addresses too, and stock looks up what these are called.
+ * Validates the chain as the JDK does, then verifies the host as Apache ZooKeeper's ZKTrustManager
+ * does: a name also matches through its address, and an address through its name if reverse DNS
+ * lookups are allowed. Runs as a delegated handshake task, so it may block on DNS.
  */
 final class NamedTrust extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;
@@ -60,26 +60,31 @@ final class NamedTrust extends X509ExtendedTrustManager {
     if (host == null) {
       throw new CertificateException("certificate of nobody knows which host");
     }
-    if (HostNames.matches(certificate, host)) {
+    boolean lenient = names.rules() == TlsSettings.NameRules.ZOOKEEPER_LENIENT;
+    if (HostNames.matches(certificate, host, lenient)) {
       return;
     }
-    byte[] address = names.lookedUp() ? NetUtil.createByteArrayFromIpAddressString(host) : null;
-    String called = address == null ? host : nameOf(address);
-    if (called.equals(host) || !HostNames.matches(certificate, called)) {
+    boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
+    boolean skipped = isAddress && !names.lookedUp();
+    String other = skipped ? host : lookUp(host, isAddress);
+    if (other.equals(host) || !HostNames.matches(certificate, other, lenient)) {
       throw new CertificateException(
           "certificate of "
               + certificate.getSubjectX500Principal().getName()
               + " is not for "
               + host
-              + (called.equals(host) ? "" : " or " + called));
+              + (other.equals(host) ? "" : " or " + other)
+              + (skipped ? " (reverse DNS lookup is off, see ssl.allowReverseDnsLookup)" : ""));
     }
   }
 
-  private static String nameOf(byte[] address) throws CertificateException {
+  /** The name of an address or the address of a name; the host itself if there is none. */
+  private static String lookUp(String host, boolean isAddress) {
     try {
-      return InetAddress.getByAddress(address).getCanonicalHostName();
-    } catch (UnknownHostException notAnAddress) {
-      throw new CertificateException(notAnAddress);
+      InetAddress address = InetAddress.getByName(host);
+      return isAddress ? address.getCanonicalHostName() : address.getHostAddress();
+    } catch (UnknownHostException unknown) {
+      return host;
     }
   }
 

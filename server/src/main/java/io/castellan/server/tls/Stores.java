@@ -13,6 +13,8 @@ import java.security.KeyStore;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import javax.net.ssl.KeyManager;
@@ -29,20 +31,42 @@ final class Stores {
   private Stores() {}
 
   /** What shows others who we are. */
-  static KeyManager[] keys(TlsStore store) {
-    String password = password(store);
-    String keyPassword = store.keyPassword().isEmpty() ? password : store.keyPassword();
+  static KeyManager[] keys(TlsStore store, KeyManagerFactory factory) {
     try {
-      KeyStore keys = type(store).equals(PEM) ? ofPem(store, keyPassword) : load(store, password);
-      requireKey(store, keys);
-      KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
-      factory.init(keys, keyPassword.toCharArray());
+      factory.init(openKeys(store), keyPassword(store).toCharArray());
       return factory.getKeyManagers();
     } catch (UnrecoverableKeyException e) {
       throw wrong(store, "the key has another password than the store, or it is wrong");
     } catch (IOException | GeneralSecurityException e) {
       throw wrong(store, reason(e));
     }
+  }
+
+  /** The certificates of the private keys in a store. */
+  static List<X509Certificate> ownCertificates(TlsStore store) {
+    try {
+      KeyStore keys = openKeys(store);
+      List<X509Certificate> certificates = new ArrayList<>();
+      for (String alias : Collections.list(keys.aliases())) {
+        if (keys.isKeyEntry(alias) && keys.getCertificate(alias) instanceof X509Certificate own) {
+          certificates.add(own);
+        }
+      }
+      return certificates;
+    } catch (IOException | GeneralSecurityException e) {
+      throw wrong(store, reason(e));
+    }
+  }
+
+  private static KeyStore openKeys(TlsStore store) throws IOException, GeneralSecurityException {
+    KeyStore keys =
+        type(store).equals(PEM) ? ofPem(store, keyPassword(store)) : load(store, password(store));
+    requireKey(store, keys);
+    return keys;
+  }
+
+  private static String keyPassword(TlsStore store) {
+    return store.keyPassword().isEmpty() ? password(store) : store.keyPassword();
   }
 
   private static void requireKey(TlsStore store, KeyStore keys) throws GeneralSecurityException {

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,7 +74,7 @@ public final class Tls {
             : "";
     SSLEngine engine = current().createSSLEngine(host, 0);
     engine.setUseClientMode(false);
-    SSLParameters parameters = parameters(engine);
+    SSLParameters parameters = configured(engine.getSSLParameters(), settings.names().ofClients());
     switch (settings.clientCertificates()) {
       case NONE -> {}
       case WANTED -> parameters.setWantClientAuth(true);
@@ -91,13 +92,15 @@ public final class Tls {
   SslHandler connecting(String host, int port) {
     SSLEngine engine = current().createSSLEngine(host, port);
     engine.setUseClientMode(true);
-    engine.setSSLParameters(parameters(engine));
+    engine.setSSLParameters(configured(engine.getSSLParameters(), settings.names().ofServers()));
     return new SslHandler(engine, SlowTasks.executor());
   }
 
   /** A connection for who waits for it. */
   public Socket socket(String host, int port) throws IOException {
-    return current().getSocketFactory().createSocket(host, port);
+    SSLSocket socket = (SSLSocket) current().getSocketFactory().createSocket(host, port);
+    socket.setSSLParameters(configured(socket.getSSLParameters(), settings.names().ofServers()));
+    return socket;
   }
 
   /** For all the connections that a client makes. */
@@ -126,8 +129,10 @@ public final class Tls {
         .addLast(new HandshakeWatch(Handshake.IGNORED));
   }
 
-  private SSLParameters parameters(SSLEngine engine) {
-    SSLParameters parameters = engine.getSSLParameters();
+  private SSLParameters configured(SSLParameters parameters, boolean verifiesHost) {
+    if (verifiesHost && settings.names().rules() == TlsSettings.NameRules.JDK) {
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    }
     if (!settings.protocols().isEmpty()) {
       parameters.setProtocols(settings.protocols().toArray(String[]::new));
     }

@@ -26,6 +26,7 @@ class BrokerConfigTest {
   private static final Set<String> REFUSED =
       Set.of(
           "process.roles",
+          "security.providers",
           "ssl.engine.factory.class",
           "alter.config.policy.class.name",
           "client.quota.callback.class",
@@ -534,6 +535,7 @@ class BrokerConfigTest {
         c.offsets(),
         c.transactions(),
         c.shareGroups(),
+        CertificateChanges.allowed(c.settings(), "SSL"),
         inheritedByGroups(c.settings()),
         boundsOfShareGroups(c.settings()),
         c.shareState(),

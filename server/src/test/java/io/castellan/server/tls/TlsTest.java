@@ -143,10 +143,10 @@ class TlsTest {
     X509Certificate named = (X509Certificate) Keytool.open(p12).getCertificate(Keytool.ALIAS);
 
     for (String host : List.of("a.example.org", "A.EXAMPLE.com", "a.example.com.", "10.0.0.1")) {
-      assertTrue(HostNames.matches(named, host), host);
+      assertTrue(HostNames.matches(named, host, false), host);
     }
     for (String host : List.of("a.b.example.org", "example.org", "b.example.com", "10.0.0.10")) {
-      assertFalse(HostNames.matches(named, host), host);
+      assertFalse(HostNames.matches(named, host, false), host);
     }
   }
 

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.BrokerLayers;
+import io.castellan.server.config.CertificateChanges;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicListeners;
 import io.castellan.server.config.Endpoint;
@@ -12,9 +13,11 @@ import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.StoredPasswords;
 import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.TlsStore;
 import io.castellan.server.kafka.ListenerGuard;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.tls.KeystoreUpdate;
 import io.castellan.server.tls.Tls;
 import io.castellan.server.tls.TlsPort;
 import io.netty.channel.Channel;
@@ -47,7 +50,7 @@ final class CurrentSecurity {
   private final Codecs codecs;
   private final Map<String, ListenerGuard> ofListeners = new ConcurrentHashMap<>();
   private final Map<String, ChannelSecurity> ofLinks = new ConcurrentHashMap<>();
-  private ListenerSettings settings;
+  private volatile ListenerSettings settings;
   private boolean complete;
 
   /**
@@ -200,7 +203,16 @@ final class CurrentSecurity {
         guards.of(listener.getKey(), listener.getValue());
       } else if (tls != null) {
         Tls.open(tls);
+        checkKeystoreUpdate(listener.getKey(), tls.keys());
       }
+    }
+  }
+
+  private void checkKeystoreUpdate(String listener, TlsStore next) {
+    ListenerSecurity security = settings.security().get(listener);
+    TlsSettings current = security == null ? null : security.tls();
+    if (current != null && !current.keys().equals(next)) {
+      KeystoreUpdate.check(current.keys(), next, CertificateChanges.allowed(file, listener));
     }
   }
 

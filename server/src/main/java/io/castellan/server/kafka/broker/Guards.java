@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Properties;
 import java.util.function.UnaryOperator;
 import javax.security.auth.kerberos.KerberosPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,10 @@ final class Guards {
   private static final String JAAS_FILE = "java.security.auth.login.config";
   private static final String SECTION = "KafkaServer";
   private static final String GSSAPI = "GSSAPI";
+  private static final String ALLOWED_MODULES = "org.apache.kafka.allowed.login.modules";
+  private static final String DISALLOWED_MODULES = "org.apache.kafka.disallowed.login.modules";
+  private static final String UNSAFE_MODULES =
+      "com.sun.security.auth.module.JndiLoginModule,com.sun.security.auth.module.LdapLoginModule";
 
   private final UserCredentials credentials;
   private final TokenLogins tokens;
@@ -153,9 +158,39 @@ final class Guards {
     }
   }
 
-  /** As stock: the listener's own key, its section of the JAAS file, and that for all listeners. */
   private static JaasSection section(String listener, String mechanism, ListenerSecurity.Sasl sasl)
       throws IOException {
+    JaasSection section = findSection(listener, mechanism, sasl);
+    if (mechanism.equals(GSSAPI)) { // no other mechanism runs its login modules
+      checkLoginModules(section, System.getProperties());
+    }
+    return section;
+  }
+
+  /**
+   * Applies Apache Kafka's lists of login modules. A client that may alter configs can name any
+   * module in {@code sasl.jaas.config}, and the JNDI and LDAP ones load remote objects
+   * (CVE-2025-27819).
+   */
+  static void checkLoginModules(JaasSection section, Properties system) {
+    String allowed = system.getProperty(ALLOWED_MODULES);
+    String listed =
+        allowed != null ? allowed : system.getProperty(DISALLOWED_MODULES, UNSAFE_MODULES);
+    List<String> names = List.of(listed.trim().split("\\s*,\\s*"));
+    for (JaasSection.Module module : section.modules()) {
+      if (names.contains(module.className().trim()) != (allowed != null)) {
+        throw new ConfigException(
+            module.className()
+                + " is not allowed. Update System property '"
+                + (allowed != null ? ALLOWED_MODULES : DISALLOWED_MODULES)
+                + "' to allow it");
+      }
+    }
+  }
+
+  /** As stock: the listener's own key, its section of the JAAS file, and that for all listeners. */
+  private static JaasSection findSection(
+      String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
     String inline = sasl.jaas().get(mechanism);
     if (inline != null) {
       try {
