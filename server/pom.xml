@@ -253,6 +253,8 @@
                     <argument>--target_class=io.castellan.server.fuzz.JazzerEntryPoint</argument>
                     <argument>--target_args=${fuzz}</argument>
                     <argument>--instrumentation_includes=io.castellan.**</argument>
+                    <!-- Tracing its comparisons makes ConfigFuzzTest many times slower. -->
+                    <argument>--instrumentation_excludes=io.castellan.server.config.Spelling</argument>
                     <argument>--custom_hook_includes=io.castellan.**</argument>
                     <argument>-max_total_time=${fuzz.seconds}</argument>
                     <argument>-timeout=60</argument>

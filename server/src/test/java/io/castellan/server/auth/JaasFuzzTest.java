@@ -59,8 +59,8 @@ class JaasFuzzTest implements FuzzTarget {
     }
     Path file = Files.write(directory.resolve("jaas.conf"), input);
     AppConfigurationEntry[] expected = readWithJdk(file);
-    // Text that is not UTF-8 is meant to be read differently.
-    if (expected != null && new String(input, UTF_8).indexOf('\ufffd') < 0) {
+    if (expected != null
+        && new String(input, UTF_8).chars().noneMatch(c -> isReinterpreted((char) c))) {
       JaasSection section = JaasSection.read(file.toString(), "Server");
       assertEquals(
           describe(expected),
@@ -69,6 +69,11 @@ class JaasFuzzTest implements FuzzTarget {
               : describe(section.configuration().getAppConfigurationEntry("Server")));
     }
     return isValue || sections != null;
+  }
+
+  /** Other encodings, non-ASCII blanks and full-width signs are meant to be read differently. */
+  private static boolean isReinterpreted(char c) {
+    return c == '\ufffd' || (c >= 0x80 && TextFile.isBlank(c)) || TextFile.halfWidth(c) != c;
   }
 
   private static boolean parseValue(String value) {

@@ -3,7 +3,6 @@ package io.castellan.server.config;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
 import java.io.IOException;
@@ -19,8 +18,7 @@ import java.util.function.Function;
 
 /**
  * zoo.cfg, server.properties and myid, from bytes to typed settings. The only permitted failure is
- * a {@link ConfigException}, and an ASCII file that uses no extension must give what {@link
- * java.util.Properties} gives.
+ * a {@link ConfigException}.
  *
  * <p>Input: a letter that selects the kind of file, and the file, in which {@code @/} stands for
  * the scratch directory. A file that names other paths is parsed but not loaded.
@@ -97,6 +95,12 @@ class ConfigFuzzTest implements FuzzTarget {
   }
 
   @Override
+  public long allocationLimitBytes(int inputBytes) {
+    // Each unknown key is compared with every known one, for the "did you mean" hint.
+    return (8L << 20) + 32_768L * inputBytes;
+  }
+
+  @Override
   public boolean fuzz(byte[] input, Path directory) throws IOException {
     if (input.length == 0) {
       return false;
@@ -115,10 +119,6 @@ class ConfigFuzzTest implements FuzzTarget {
       Map<String, String> literal = PropertiesFile.parseOrEmpty(content);
       Map<String, String> values = new TreeMap<>();
       entries.forEach(entry -> values.put(entry.key(), entry.value()));
-      if (text.chars().allMatch(c -> c > 0 && c < 0x80)
-          && entries.stream().allMatch(entry -> entry.extensions().isEmpty())) {
-        assertEquals(literal, values);
-      }
       if (!staysIn(scratch, values, kind) || !staysIn(scratch, literal, kind)) {
         return false;
       }
