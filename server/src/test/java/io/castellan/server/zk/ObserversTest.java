@@ -34,6 +34,7 @@ class ObserversTest {
       long leader = ensemble.awaitLeader();
       assertEquals(0, ensemble.metric(leader, "synced_observers"));
       long first = master(ensemble, leader);
+      assertEquals(first, ensemble.metric(OBSERVER, "observer_master_id"));
       try (ZooKeeper client = ensemble.client(OBSERVER);
           ZooKeeper other = ensemble.client(leader)) {
         client.create("/through", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);

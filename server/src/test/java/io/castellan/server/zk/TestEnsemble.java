@@ -79,6 +79,16 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
+  /** The text of a server's Prometheus endpoint. */
+  String prometheus(long id) throws IOException {
+    InetSocketAddress address =
+        Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).prometheusAddress());
+    URI uri = URI.create("http://127.0.0.1:" + address.getPort() + "/metrics");
+    try (InputStream in = uri.toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
   /** A number that {@code mntr} tells, 0 while it tells none. */
   long metric(long id, String name) {
     return word(id, "mntr")

@@ -2,6 +2,7 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.TextRelease;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.logging.LogText;
 import io.castellan.server.zk.ensemble.Leading;
 import io.castellan.server.zk.peer.Ensemble;
 import io.castellan.server.zk.request.Client;
@@ -91,7 +92,7 @@ final class DumpText {
     bySession.forEach(
         (session, paths) -> {
           text.append("0x").append(Long.toHexString(session)).append(":\n");
-          paths.forEach(path -> text.append('\t').append(path).append('\n'));
+          paths.forEach(path -> text.append('\t').append(LogText.escape(path)).append('\n'));
         });
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.admin;
 
+import io.castellan.server.logging.LogText;
 import io.castellan.server.zk.request.Client;
 import io.castellan.server.zk.request.Clients;
 import io.castellan.server.zk.session.Session;
@@ -28,7 +29,10 @@ final class WatchText {
     for (Client client : clients.all()) {
       if (!client.watched().dataPaths().isEmpty()) {
         text.append(sessionOf(client)).append('\n');
-        client.watched().dataPaths().forEach(path -> text.append('\t').append(path).append('\n'));
+        client
+            .watched()
+            .dataPaths()
+            .forEach(path -> text.append('\t').append(LogText.escape(path)).append('\n'));
       }
     }
     return text.append('\n').toString();
@@ -38,7 +42,7 @@ final class WatchText {
     StringBuilder text = new StringBuilder();
     watches.forEachDataPath(
         (path, watchers) -> {
-          text.append(path).append('\n');
+          text.append(LogText.escape(path)).append('\n');
           for (Watcher watcher : watchers) {
             text.append('\t').append(sessionOf((Client) watcher)).append('\n');
           }

@@ -48,7 +48,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
     IdentityHashMap<Znode, Long> childListBytes = new IdentityHashMap<>();
     long responseBytes = 0;
     for (MultiReadOp op : ops) {
-      if (NullString.is(op.path())) {
+      if (NullString.is(pathOf(op))) {
         return new Results(KeeperError.MARSHALLING_ERROR, lookups);
       }
       Lookup lookup = lookUp(op, client);
@@ -75,8 +75,12 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
     return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
   }
 
+  private static String pathOf(MultiReadOp op) {
+    return op instanceof GetData.Request get ? get.path() : ((GetChildren.Request) op).path();
+  }
+
   private static Lookup lookUp(MultiReadOp op, Client client) {
-    Znode node = client.image().find(op.path());
+    Znode node = client.image().find(pathOf(op));
     if (node == null) {
       return new Lookup(op, null, KeeperError.NO_NODE);
     }

@@ -14,6 +14,7 @@ import io.castellan.zk.protocol.message.CreateTtl;
 import io.castellan.zk.protocol.message.Delete;
 import io.castellan.zk.protocol.message.DeleteContainer;
 import io.castellan.zk.protocol.message.Multi;
+import io.castellan.zk.protocol.message.MultiOp;
 import io.castellan.zk.protocol.message.Reconfig;
 import io.castellan.zk.protocol.message.SetAcl;
 import io.castellan.zk.protocol.message.SetData;
@@ -180,7 +181,7 @@ public final class TxnPlanner {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
     for (Multi.Part part : parts) {
-      if (NullString.is(part.op().path())) {
+      if (NullString.is(pathOf(part.op()))) {
         return ErrorTxn.of(KeeperError.MARSHALLING_ERROR); // as Apache ZooKeeper, before any check
       }
     }
@@ -213,6 +214,19 @@ public final class TxnPlanner {
       }
     }
     return new MultiTxn(txns);
+  }
+
+  private static String pathOf(MultiOp op) {
+    if (op instanceof Create.Request create) {
+      return create.path();
+    } else if (op instanceof CreateTtl.Request create) {
+      return create.path();
+    } else if (op instanceof Delete.Request delete) {
+      return delete.path();
+    } else if (op instanceof SetData.Request set) {
+      return set.path();
+    }
+    return ((Check.Request) op).path();
   }
 
   private static MultiTxn.Part errorPart(Txn error) {

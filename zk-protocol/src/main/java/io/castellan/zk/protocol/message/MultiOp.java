@@ -5,8 +5,6 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 /** A write that may stand in a multi. */
 public sealed interface MultiOp
     permits Check.Request, Create.Request, CreateTtl.Request, Delete.Request, SetData.Request {
-  /** Returns the path that the operation applies to. */
-  String path();
 
   /** Writes this request. */
   void write(JuteWriter writer);

@@ -4,8 +4,6 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 
 /** A read that may stand in a multiRead. */
 public sealed interface MultiReadOp permits GetChildren.Request, GetData.Request {
-  /** Returns the path that the operation applies to. */
-  String path();
 
   /** Writes this request. */
   void write(JuteWriter writer);
