@@ -35,6 +35,7 @@ final class ConfigFile {
   private final Map<String, String> valueWarnings = new LinkedHashMap<>();
 
   private final List<String> otherWarnings = new ArrayList<>();
+  private boolean literalInForce;
 
   private ConfigFile(Path path, Function<String, ValueSyntax> syntaxOfKey) {
     this.path = path;
@@ -104,6 +105,7 @@ final class ConfigFile {
 
   /** Puts the literal reading of a key in force, which may be that the key is not set. */
   void useLiteral(String key) {
+    literalInForce = true;
     values.compute(key, (name, intended) -> literal.get(key));
   }
 
@@ -127,15 +129,23 @@ final class ConfigFile {
   FileNotes notes(String product, @Nullable String literalChroot) {
     Map<String, Integer> lines = new LinkedHashMap<>();
     byKey.forEach((key, entry) -> lines.put(key, entry.line()));
-    return new FileNotes(lines, warnings(product), literalChroot);
+    return new FileNotes(lines, warnings(product, literalChroot != null), literalChroot);
   }
 
   /** One line for each warning, beginning with the name of its file; none for a clean file. */
   List<String> warnings(String product) {
+    return warnings(product, false);
+  }
+
+  private List<String> warnings(String product, boolean chrootUndecided) {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      warnings.add(TextFile.differenceWarning(path, product, differences));
+      // Correcting a line whose literal reading is in force would hide the data.
+      boolean caution = literalInForce || chrootUndecided;
+      warnings.add(
+          TextFile.differenceWarning(path, product, differences)
+              + (caution ? ", but first read any further warning about these lines" : ""));
     }
     warnings.addAll(otherWarnings);
     warnings.addAll(valueWarnings.values());
