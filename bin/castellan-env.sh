@@ -24,12 +24,6 @@ use_utf8_locale() {
     *[Uu][Tt][Ff]*8*) ! decodes_utf8 || return 0 ;;
     *) return 0 ;;
   esac
-  # Such a JVM resolves relative paths in a twin of the working directory with ? in its name. Data that is there stays in use.
-  name=${PWD//[^[:print:]]/?}
-  if [ "$name" != "$PWD" ] && [ -d "$name" ]; then
-    say "relative paths stay in $name, which a start in the C locale created; move its data to $PWD"
-    return 0
-  fi
   for name in C.UTF-8 en_US.UTF-8; do
     if decodes_utf8 "$name" 2>/dev/null; then
       export LC_ALL=$name
