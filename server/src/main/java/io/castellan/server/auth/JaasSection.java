@@ -75,6 +75,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   public static JaasSection parse(String name, String text) {
     JaasText parser = JaasText.ofSection(text);
     List<AppConfigurationEntry> entries = parser.modules();
+    parser.duplicates().forEach(warning -> warnOnce("sasl.jaas.config: " + warning));
     if (!parser.extensions().isEmpty()) {
       warnOnce(
           "sasl.jaas.config: Apache Kafka would not accept this value ("
@@ -136,6 +137,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
       }
       throw e;
     }
+    parser.duplicates().forEach(warning -> warnOnce(file + ": " + warning));
     if (parser.undecodableLine() > 0) {
       warnOnce(
           file

@@ -44,6 +44,7 @@ final class JaasText {
   /** The first line of each extension. */
   private final Map<String, Integer> extensions = new LinkedHashMap<>();
 
+  private final List<String> duplicates = new ArrayList<>();
   private int undecodableLine;
   private int position;
   private int line = 1;
@@ -127,6 +128,11 @@ final class JaasText {
     return found;
   }
 
+  /** A warning for each option that a module sets again. */
+  List<String> duplicates() {
+    return duplicates;
+  }
+
   /** The first line of a file with a name or password that is not UTF-8; 0 if there is none. */
   int undecodableLine() {
     return undecodableLine;
@@ -148,7 +154,12 @@ final class JaasText {
       if (!accept('=')) {
         throw error("an option of " + module + " without = (or no ; after the last one)");
       }
-      options.put(name, value(name));
+      if (options.put(name, value(name)) != null) {
+        duplicates.add(
+            (file == null ? "" : "line " + line + ": ")
+                + name
+                + " is a duplicate option. The last value is used; remove one");
+      }
     }
     return new AppConfigurationEntry(module, flag, options);
   }

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,15 @@ public record ClientSecurity(
   /** The same, with the warnings about how the file was read. */
   public static ClientSecurity read(Path file, Consumer<String> warnings) {
     ConfigFile source = ConfigFile.ofKafka(file);
-    source.warnings(BrokerConfig.PRODUCT).forEach(warnings);
+    FileNotes notes = source.notes(BrokerConfig.PRODUCT, null);
+    notes.warnings().forEach(warnings);
+    for (String key : notes.lines().keySet()) {
+      String lower = key.toLowerCase(Locale.ROOT);
+      boolean security = Stream.of("security.", "ssl.", "sasl.").anyMatch(lower::startsWith);
+      if (security && !key.equals(lower)) {
+        warnings.accept(file + ": " + notes.unknownKey(key, lower));
+      }
+    }
     try {
       return of(ConfigProviders.resolve(source.values(), System.getenv()));
     } catch (ConfigException e) {

@@ -100,6 +100,18 @@ class JaasFormsTest {
   }
 
   @Test
+  void aDuplicateOptionIsReportedWithItsLine() {
+    String text = "S {\n a.M required user_a=\"x\"\n user_a=\"y\";\n};";
+    JaasText parser = JaasText.ofFile(TextFile.of(text.getBytes(UTF_8)));
+
+    parser.sections();
+
+    assertEquals(
+        List.of("line 3: user_a is a duplicate option. The last value is used; remove one"),
+        parser.duplicates());
+  }
+
+  @Test
   void aLongValueIsRead() {
     String token = "x".repeat(100_000);
 

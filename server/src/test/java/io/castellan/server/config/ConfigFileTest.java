@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -323,6 +324,21 @@ class ConfigFileTest {
 
     assertEquals("PLAIN", security.mechanism());
     assertEquals("a.M required password=\"a #b\";", security.jaas());
+  }
+
+  @Test
+  void aClientsSecurityKeyInTheWrongCaseIsReported() throws IOException {
+    Path file = Files.writeString(dir.resolve("client"), "acks=all\nSecurity.Protocol=SSL\n");
+    List<String> warnings = new ArrayList<>();
+
+    ClientSecurity.read(file, warnings::add);
+
+    assertEquals(
+        List.of(
+            file
+                + ": line 2: unknown key Security.Protocol, perhaps security.protocol is meant"
+                + " (keys are case-sensitive)"),
+        warnings);
   }
 
   private static String value(byte[] line) {
