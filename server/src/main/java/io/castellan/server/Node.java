@@ -221,8 +221,11 @@ public final class Node implements AutoCloseable {
    * without closing anything, because nothing that it would still write could be trusted.
    */
   private static void onFailure(Lane lane, Throwable cause) {
-    LOG.error("castellan ends, lane {} failed: {}", lane.name(), cause.toString());
-    Runtime.getRuntime().halt(EXIT_FAILED);
+    try {
+      LOG.error("castellan ends, lane {} failed: {}", lane.name(), cause.toString());
+    } finally {
+      Runtime.getRuntime().halt(EXIT_FAILED);
+    }
   }
 
   /** As in stock, a broker without any log directory left ends. */

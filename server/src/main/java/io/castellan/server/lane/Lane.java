@@ -447,8 +447,11 @@ public final class Lane implements Executor, AutoCloseable {
     closing = true;
     failed = true;
     LockSupport.unpark(thread);
-    log.error("lane failed and stopped lane={}", name, broken);
-    onFailure.accept(this, broken);
+    try {
+      log.error("lane failed and stopped lane={}", name, broken);
+    } finally {
+      onFailure.accept(this, broken); // also without the memory for that line
+    }
   }
 
   private int runDueTimers() {
