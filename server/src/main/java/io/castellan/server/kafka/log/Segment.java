@@ -28,6 +28,12 @@ import org.jspecify.annotations.Nullable;
  * few microseconds that it takes, and opens them again.
  */
 public final class Segment {
+  /** A smaller segment needs no offset index. */
+  private static final int MIN_INDEXED_BYTES = 8 << 10;
+
+  /** A larger segment is not the result of one append. */
+  private static final int MAX_UNINDEXED_BYTES = 64 << 20;
+
   private final long baseOffset;
   private final SegmentIndexes indexes;
   private final AtomicReference<@Nullable AppendFile> file = new AtomicReference<>();
@@ -129,7 +135,11 @@ public final class Segment {
    */
   boolean loadIndexes(long endOffset) {
     boolean sane =
-        unmade || (indexes.load(size) && indexes.endBefore(endOffset) && !lacksTimestamps());
+        unmade
+            || (indexes.load(size)
+                && indexes.endBefore(endOffset)
+                && !lacksTimestamps()
+                && !lacksOffsets());
     sealed |= sane;
     return sane;
   }
@@ -157,6 +167,16 @@ public final class Segment {
    */
   Segment replacement(Path logFile, int bytes, String suffix) {
     return new Segment(logFile, baseOffset, suffix, bytes, createdMs);
+  }
+
+  /**
+   * Returns whether the offset index was emptied, so that every read would scan the segment. It is
+   * rightly empty after a few appends only, which leave few time index entries.
+   */
+  private boolean lacksOffsets() {
+    return indexes.offsets().count() == 0
+        && size > MIN_INDEXED_BYTES
+        && (indexes.times().count() > 2 || size > MAX_UNINDEXED_BYTES);
   }
 
   /** Gives the files of a {@link #replacement} their proper names, the log file last. */

@@ -60,8 +60,7 @@ public final class Verification {
   /** Checks some more batches. May wait for the disk. */
   public void advance() {
     if (!segment.retain()) {
-      from = until; // the log has dropped the segment
-      return;
+      return; // the log is closed, or has dropped the segment
     }
     try {
       int start = from;

@@ -51,12 +51,6 @@ final class NewDisks {
     file.write(text.toString());
   }
 
-  /** Returns whether a partition that has no log here is known to have had one. */
-  boolean wasLost(TopicPartition partition) {
-    return directories.online().stream()
-        .anyMatch(directory -> names(directory.path().resolve(MARK), partition));
-  }
-
   /** A damaged mark may have named any partition. */
   private boolean names(Path mark, TopicPartition partition) {
     if (!Files.exists(mark)) {

@@ -344,16 +344,13 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       return null;
     }
     deletedLogs.check(topicPartition, directory);
-    if (place == null
-        && !decision.isNew()
-        && decision.replicas().size() == 1
-        && newDisks.wasLost(topicPartition)) {
+    if (place == null && !decision.isNew() && decision.replicas().size() == 1) {
       owner
           .logger()
           .log(
               log,
               Level.WARN,
-              "The directory of a partition with a single replica is missing, so its records are lost and offsets start at 0 again. To get them back, stop the broker and restore the directory, or correct log.dirs",
+              "The directory of a partition with a single replica is missing, so any records it had are lost and offsets start at 0 again. To get them back, stop the broker and restore the directory, or correct log.dirs",
               topicPartition,
               "directory={}",
               directory.directoryOf(topicPartition));

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,6 +63,22 @@ class DamagedDerivedFilesTest {
           assertTrue(test.append(TestLog.produced(9, 0, 0, false, "last"), 3).duplicate());
         }
       }
+    }
+  }
+
+  @Test
+  void anEmptiedOffsetIndexIsRebuilt() throws Exception {
+    try (TestLog test = TestLog.create(root)) {
+      for (int i = 0; i < 10; i++) {
+        test.appendValues(TestLog.NOW + i, "x".repeat(5000));
+      }
+      test.restart();
+      Path index = SegmentFiles.path(test.directory, 0, SegmentFiles.OFFSET_INDEX);
+      byte[] before = Files.readAllBytes(index);
+      damage(index, "empty");
+      test.restart();
+      assertEquals(9 * OffsetIndex.ENTRY_BYTES, before.length);
+      assertArrayEquals(before, Files.readAllBytes(index));
     }
   }
 
