@@ -55,6 +55,7 @@ public final class ReplyQueue {
   private final AtomicBoolean hopScheduled = new AtomicBoolean();
   private long outstandingBytes;
   private int outstandingWeight;
+  private boolean full;
   private boolean inputDrained;
   private volatile boolean closeRequested;
   private boolean paused;
@@ -65,7 +66,7 @@ public final class ReplyQueue {
 
   /**
    * @param gate the connection's
-   * @param maxOutstanding the total weight of unanswered requests that pauses the input
+   * @param maxOutstanding the total weight of unanswered requests that pauses the input, until half of it is answered
    * @param maxOutstandingBytes their total size that pauses the input
    * @param memoryBytes how much memory a message holds while it waits; any thread
    * @param discard releases a message that will not be sent
@@ -203,10 +204,12 @@ public final class ReplyQueue {
   }
 
   private void adjustReading() {
+    // Resuming for every single response would hand the lanes ever smaller batches.
+    full = outstandingWeight >= maxOutstanding || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
     boolean read =
         !paused
             && !closing
-            && outstandingWeight < (heldBack ? 1 : maxOutstanding)
+            && !full && !(heldBack && outstandingWeight > 0)
             && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
             && channel.isWritable();

@@ -54,9 +54,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
 
   /**
    * How many unanswered requests of one connection pause its input. Their responses share the
-   * tree's data, and are encoded only while the client reads.
+   * tree's data, and are encoded only while the client reads. With one more chunk it is still
+   * below the default {@code globalOutstandingLimit}, so one client alone is not held back by that.
    */
-  private static final int MAX_OUTSTANDING = 512;
+  private static final int MAX_OUTSTANDING = 960;
 
   private static final int FRAME_LENGTH_BYTES = 4;
 

@@ -57,6 +57,19 @@ class RequestGateTest {
   }
 
   @Test
+  void dispatchResumesWhenHalfOfTheLimitIsAnswered() {
+    Connection connection = new Connection(8);
+    connection.receive(20);
+    connection.requests.subList(0, 3).forEach(Reply::skip);
+    connection.runTasks();
+    assertEquals(8, connection.requests.size());
+
+    connection.requests.get(3).skip();
+    connection.runTasks();
+    assertEquals(12, connection.requests.size());
+  }
+
+  @Test
   void nothingIsDispatchedWhileThePeerDoesNotRead() {
     Connection connection = new Connection(100);
     connection.stopReading();
