@@ -66,7 +66,8 @@ public final class ReplyQueue {
 
   /**
    * @param gate the connection's
-   * @param maxOutstanding the total weight of unanswered requests that pauses the input, until half of it is answered
+   * @param maxOutstanding the total weight of unanswered requests that pauses the input, until half
+   *     of it is answered
    * @param maxOutstandingBytes their total size that pauses the input
    * @param memoryBytes how much memory a message holds while it waits; any thread
    * @param discard releases a message that will not be sent
@@ -205,11 +206,14 @@ public final class ReplyQueue {
 
   private void adjustReading() {
     // Resuming for every single response would hand the lanes ever smaller batches.
-    full = outstandingWeight >= maxOutstanding || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
+    full =
+        outstandingWeight >= maxOutstanding
+            || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
     boolean read =
         !paused
             && !closing
-            && !full && !(heldBack && outstandingWeight > 0)
+            && !full
+            && !(heldBack && outstandingWeight > 0)
             && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
             && channel.isWritable();

@@ -18,6 +18,7 @@ public final class SlowTasks {
       pool("slow-task", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
   private static final Executor NAMES = pool("names", 8);
   private static final Executor LOGINS = pool("logins", 4);
+  private static final Executor BULK = pool("kafka-bulk", 2);
 
   private SlowTasks() {}
 
@@ -34,6 +35,11 @@ public final class SlowTasks {
   /** For this server's logins at others, which may wait for Kerberos. */
   public static Executor logins() {
     return LOGINS;
+  }
+
+  /** For Kafka requests that compute for long, so that they do not delay handshakes and logins. */
+  public static Executor bulk() {
+    return BULK;
   }
 
   private static Executor pool(String name, int threads) {

@@ -54,8 +54,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
 
   /**
    * How many unanswered requests of one connection pause its input. Their responses share the
-   * tree's data, and are encoded only while the client reads. With one more chunk it is still
-   * below the default {@code globalOutstandingLimit}, so one client alone is not held back by that.
+   * tree's data, and are encoded only while the client reads. With one more chunk it is still below
+   * the default {@code globalOutstandingLimit}, so one client alone is not held back by that.
    */
   private static final int MAX_OUTSTANDING = 960;
 
