@@ -22,6 +22,7 @@ import io.castellan.server.kafka.controller.MemberSettings;
 import io.castellan.server.kafka.fetch.FetchSessions;
 import io.castellan.server.kafka.handler.AlterReplicaLogDirsHandler;
 import io.castellan.server.kafka.handler.ApiVersionsHandler;
+import io.castellan.server.kafka.handler.BulkWork;
 import io.castellan.server.kafka.handler.ClusterApis;
 import io.castellan.server.kafka.handler.ClusterLookup;
 import io.castellan.server.kafka.handler.ControllerOrders;
@@ -63,7 +64,6 @@ import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.PacedExecutor;
 import io.castellan.server.lane.SharedQueue;
 import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.SlowTasks;
 import io.castellan.server.net.Transport;
 import io.castellan.server.tls.Tls;
 import io.castellan.server.zkclient.ZkServers;
@@ -392,7 +392,7 @@ public final class KafkaBroker implements AutoCloseable {
     }
     Telemetry telemetry = new Telemetry(config.clients().telemetryMaxBytes(), clock);
     table.serve(new GetTelemetrySubscriptionsHandler(telemetry));
-    table.serve(new PushTelemetryHandler(telemetry, SlowTasks.executor()));
+    table.serve(new PushTelemetryHandler(telemetry, BulkWork.executor()));
     return telemetry;
   }
 
