@@ -4,16 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.TokenLogins;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.DynamicListeners;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.tls.Keytool;
 import io.castellan.server.tls.TlsPort;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +58,12 @@ class CurrentSecurityTest {
 
     TlsPort before = security.guard("SAFE").tls();
     stored.put(KEYS, renewed);
+    ListenerSettings otherSubject = DynamicListeners.of(config.settings(), stored);
+    String refusal =
+        ""
+            + assertThrows(
+                ConfigException.class, () -> security.tryOut(otherSubject, Set.of("SAFE")));
+    assertTrue(refusal.contains("existing=[CN=before], new=[CN=after]"), refusal);
     assertNotNull(security.update(stored));
     assertNotSame(before, security.guard("SAFE").tls());
 
