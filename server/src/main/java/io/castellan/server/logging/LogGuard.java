@@ -31,6 +31,13 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
 
   private static final String SERVER = "io.castellan.server.";
 
+  /** Prefixes of the server's loggers; those of an embedding application are left alone. */
+  private static final List<String> GUARDED =
+      List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
+
+  /** Logs once per failed partition of a client's request, unlike the rest of its package. */
+  private static final String ZNODE_OFFSETS = SERVER + "kafka.controller.ZnodeOffsets";
+
   /**
    * Prefixes of the loggers that are never rate-limited. They record what happened to stored data
    * and to the cluster, where every line matters and thousands may be due at once.
@@ -81,11 +88,13 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
       @Nullable Throwable thrown) {
     Level threshold = logger.getEffectiveLevel();
     // Calls such as isDebugEnabled() arrive without a format or an exception.
-    if ((format == null && thrown == null) || !level.isGreaterOrEqual(threshold)) {
+    if ((format == null && thrown == null)
+        || !level.isGreaterOrEqual(threshold)
+        || !hasPrefix(logger, GUARDED)) {
       return FilterReply.NEUTRAL;
     }
     String text = String.valueOf(format);
-    boolean limited = isLimited(logger.getName());
+    boolean limited = !hasPrefix(logger, UNLIMITED) || logger.getName().equals(ZNODE_OFFSETS);
     if (limited
         && limiter != null
         && threshold.isGreaterOrEqual(Level.INFO)
@@ -108,13 +117,13 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
     return FilterReply.DENY;
   }
 
-  private static boolean isLimited(String logger) {
-    for (String prefix : UNLIMITED) {
-      if (logger.startsWith(prefix)) {
-        return false;
+  private static boolean hasPrefix(Logger logger, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (logger.getName().startsWith(prefix)) {
+        return true;
       }
     }
-    return true;
+    return false;
   }
 
   /** The event with its text escaped and bounded; null if the original is safe as it is. */

@@ -108,6 +108,20 @@ class LogGuardTest {
   }
 
   @Test
+  void leavesAnEmbeddingApplicationsLoggersAlone() {
+    context.getLogger("com.example.App").info("report:\n{}", "a\nb");
+    assertEquals(List.of("report:", "a", "b"), lines());
+  }
+
+  @Test
+  void limitsFailedOffsetCommitsToZooKeeper() {
+    for (int i = 0; i < 10; i++) {
+      context.getLogger("io.castellan.server.kafka.controller.ZnodeOffsets").warn("failed");
+    }
+    assertEquals(BURST, lines().size());
+  }
+
+  @Test
   void survivesAConfigurationReload() {
     context.reset();
     configure();
