@@ -36,7 +36,7 @@ public record RequestLimits(
   private static final String NEW_PARTITIONS = "castellan.request.max.new.partitions";
 
   /** Handlers run on event loops, so time bounds the entries where memory does not. */
-  private static final int MAX_DEFAULT_ENTRIES = 500_000;
+  private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
   /** As many as a KRaft controller changes for one request. */
   private static final int DEFAULT_CHANGES = 10_000;

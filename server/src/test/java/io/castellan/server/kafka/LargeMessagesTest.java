@@ -68,7 +68,7 @@ class LargeMessagesTest {
   @Test
   void defaultsFollowTheHeapAndPropertiesAreValidated() {
     assertEquals(262_144, limits.client().maxEntries());
-    assertEquals(500_000, RequestLimits.of(name -> null, 1024 * MIB).client().maxEntries());
+    assertEquals(300_000, RequestLimits.of(name -> null, 1024 * MIB).client().maxEntries());
     RequestLimits lowered = RequestLimits.of(Map.of(RequestLimits.ENTRIES, "10")::get, 256 * MIB);
     assertEquals(10, lowered.forApi(ApiKey.METADATA).maxEntries());
     assertEquals(262_144, lowered.forApi(ApiKey.LEADER_AND_ISR).maxEntries());

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.handler;
 
+import io.castellan.server.net.SlowTasks;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.RequestContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -21,15 +22,13 @@ public final class BulkWork {
   /** From so many entries on, a request would hold up the other connections of its event loop. */
   private static final int MANY_ENTRIES = 100;
 
-  private static final int THREADS = 2;
-  private static final int IDLE_SECONDS = 10;
-  private static final Executor POOL = pool();
+  
 
   private BulkWork() {}
 
   /** The pool. Its threads start with the first task and end when they are idle. */
   public static Executor executor() {
-    return POOL;
+    return SlowTasks.bulk();
   }
 
   /** Runs the work of a request: in the pool if it has many entries, else at once. */
@@ -38,7 +37,7 @@ public final class BulkWork {
       work.run();
       return;
     }
-    POOL.execute(
+    executor().execute(
         () -> {
           try {
             work.run();
@@ -49,16 +48,5 @@ public final class BulkWork {
         });
   }
 
-  private static Executor pool() {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            new DefaultThreadFactory("kafka-bulk", true));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
-  }
+  
 }

@@ -137,8 +137,9 @@ final class Floods {
       return list.stream().map(element -> copy(array.element(), element, -1)).toList();
     } else if (value instanceof BufferedRecords records) {
       return RecordsPayload.of(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer())));
-    } else if (variant >= 0 && value instanceof String text) {
-      return text + variant;
+    } else if (value instanceof String text) {
+String brief = text.substring(0, Math.min(text.length(), 30)); // so that a flood fits a frame
+return variant < 0 ? brief : brief + variant;
     }
     return variant >= 0 && value instanceof Integer number ? (Object) (number + variant) : value;
   }
