@@ -42,6 +42,7 @@ final class LargeMessages {
   /**
    * Encodes a large response, which counts until its buffer is released.
    *
+   * @param encoder applies the given limit, or the lower one for repeated results
    * @throws RequestRejectedException if it is too large, or others hold too much
    */
   OutboundFrame encode(
@@ -55,6 +56,7 @@ final class LargeMessages {
     try {
       return encoder.apply(responseBuffers, maxBytes);
     } catch (LimitExceededException e) {
+if (e.max() < maxBytes) { throw new RequestRejectedException(RequestLimits.tooManyRepeats(e.max()), false); }
       throw maxBytes == limits.maxResponseBytes()
           ? new RequestRejectedException(limits.responseTooLarge(), false)
           : new RequestRejectedException(

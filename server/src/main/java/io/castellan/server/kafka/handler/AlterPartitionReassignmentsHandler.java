@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.handler;
 
+import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
@@ -139,7 +140,7 @@ public final class AlterPartitionReassignmentsHandler
     return new ReassignablePartitionResponse(
         partition,
         (refusal == null ? ErrorCode.NONE : refusal.error()).code(),
-        refusal == null ? null : refusal.message());
+        refusal == null ? null : new AdminError(refusal.error(), refusal.message()).message());
   }
 
   private static @Nullable Objection judge(

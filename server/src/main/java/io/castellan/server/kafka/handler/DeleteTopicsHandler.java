@@ -75,7 +75,7 @@ public final class DeleteTopicsHandler
     Outcomes<DeletableTopicResult> outcomes =
         new Outcomes<>(
             wanted.size(),
-            topics -> answer.send(new DeleteTopics.Response(0, named.expand(topics))));
+            topics -> answer.send(new DeleteTopics.Response(0, named.expand(context, topics))));
     for (int i = 0; i < wanted.size(); i++) {
       int slot = i;
       delete(

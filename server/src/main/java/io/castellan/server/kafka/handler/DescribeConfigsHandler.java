@@ -72,8 +72,9 @@ public final class DescribeConfigsHandler
       RequestContext context,
       DescribeConfigs.Request request,
       Answer<DescribeConfigs.Response> answer) {
-    BulkWork.run(
-        request.resources().size(),
+    // A broker has about ten times as many configs as a topic.
+long weight = request.resources().stream().mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1).sum();
+BulkWork.run(weight,
         context,
         answer,
         () -> answer.send(new DescribeConfigs.Response(0, new Results(context, request))));

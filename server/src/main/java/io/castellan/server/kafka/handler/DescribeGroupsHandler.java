@@ -62,7 +62,7 @@ public final class DescribeGroupsHandler
     boolean tellsNotFound = context.version() >= NOT_FOUND_SINCE;
     Outcomes<DescribeGroups.Response.DescribedGroup> outcomes =
         new Outcomes<>(
-            count, all -> answer.send(new DescribeGroups.Response(0, named.expand(all))));
+            count, all -> answer.send(new DescribeGroups.Response(0, named.expand(context, all))));
     for (int i = 0; i < count; i++) {
       int place = i;
       String groupId = ids.get(i);

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.handler;
 
+import io.castellan.server.kafka.RequestContext;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries of a request that may name something more than once. The work is done once for each
  * distinct entry, and the response repeats the same result object, as Apache Kafka repeats the
- * result. So a repeated entry costs only its encoding, which the response limit bounds.
+ * result. So a repeated entry costs only its encoding, which {@link RequestContext#onRepeatedResults} bounds.
  *
  * @param <T> an entry
  */
@@ -63,7 +64,7 @@ final class Repeats<T> {
   }
 
   /** The result of each of the request's entries, from those of the {@link #distinct} ones. */
-  <R> List<R> expand(List<R> results) {
+  <R> List<R> expand(RequestContext context, List<R> results) { if (repeated.isEmpty()) { return results; } context.onRepeatedResults();
     return Arrays.stream(slots).mapToObj(results::get).toList();
   }
 }
