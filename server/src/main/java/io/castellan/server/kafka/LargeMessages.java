@@ -56,7 +56,9 @@ final class LargeMessages {
     try {
       return encoder.apply(responseBuffers, maxBytes);
     } catch (LimitExceededException e) {
-if (e.max() < maxBytes) { throw new RequestRejectedException(RequestLimits.tooManyRepeats(e.max()), false); }
+      if (e.max() < maxBytes) {
+        throw new RequestRejectedException(RequestLimits.tooManyRepeats(e.max()), false);
+      }
       throw maxBytes == limits.maxResponseBytes()
           ? new RequestRejectedException(limits.responseTooLarge(), false)
           : new RequestRejectedException(

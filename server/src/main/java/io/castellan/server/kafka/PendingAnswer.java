@@ -98,7 +98,9 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
           response, allocator, Math.min(LargeMessages.THRESHOLD_BYTES, limits.maxResponseBytes()));
     } catch (LimitExceededException large) {
       return LargeMessages.OF_PROCESS.encode(
-          (buffers, maxBytes) -> encode(response, buffers, Math.min(maxBytes, context.maxBytesWithRepeats())), limits);
+          (buffers, maxBytes) ->
+              encode(response, buffers, Math.min(maxBytes, context.maxBytesWithRepeats())),
+          limits);
     }
   }
 

@@ -40,7 +40,8 @@ public final class RequestContext {
   /** An estimate of the heap that the decoded request takes. Set before a handler sees it. */
   private long decodedBytes;
 
-  private boolean heldAsLarge; private volatile boolean repeatsResults;
+  private boolean heldAsLarge;
+  private volatile boolean repeatsResults;
 
   /** The limit that makes the client wait; of no meaning while none does. */
   private volatile QuotaKey heldBy = QuotaKey.REQUEST_PERCENTAGE;
@@ -126,14 +127,21 @@ public final class RequestContext {
   }
 
   /**
- * The response repeats results for entries that the request repeats. Its size is then limited in proportion to the request, since encoding it occupies the thread of a coordinator or a log.
- */
-public void onRepeatedResults() { repeatsResults = true; }
+   * The response repeats results for entries that the request repeats. Its size is then limited in
+   * proportion to the request, since encoding it occupies the thread of a coordinator or a log.
+   */
+  public void onRepeatedResults() {
+    repeatsResults = true;
+  }
 
-/** See {@link #onRepeatedResults}. */
-int maxBytesWithRepeats() { return repeatsResults ? (int) Math.min(LargeMessages.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE) : Integer.MAX_VALUE; }
+  /** See {@link #onRepeatedResults}. */
+  int maxBytesWithRepeats() {
+    return repeatsResults
+        ? (int) Math.min(LargeMessages.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE)
+        : Integer.MAX_VALUE;
+  }
 
-/** The memory that the request stands for in its connection's backlog, once it is decoded. */
+  /** The memory that the request stands for in its connection's backlog, once it is decoded. */
   int weightBytes() {
     return (int) Math.min(Math.max(frameBytes, decodedBytes), Integer.MAX_VALUE);
   }

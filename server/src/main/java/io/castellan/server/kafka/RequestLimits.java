@@ -137,9 +137,13 @@ public record RequestLimits(
   }
 
   /** The error message for a response above {@link RequestContext#maxBytesWithRepeats}. */
-static String tooManyRepeats(int maxBytes) { return "The request repeats entries and needs a response of more than " + maxBytes + " bytes. Name each entry once."; }
+  static String tooManyRepeats(int maxBytes) {
+    return "The request repeats entries and needs a response of more than "
+        + maxBytes
+        + " bytes. Name each entry once.";
+  }
 
-/** The error message for a large request or response that others leave no memory for. */
+  /** The error message for a large request or response that others leave no memory for. */
   String tooMuchHeld(String what) {
     return "Large "
         + what

@@ -31,7 +31,11 @@ public final class WireWriter {
 
   /** Appends to a buffer, which stays the caller's. */
   public WireWriter(ByteBuf out) {
-    this(out, false, Integer.MAX_VALUE);
+    this(out, false);
+  }
+
+  WireWriter(ByteBuf out, boolean framed) {
+    this(out, framed, Integer.MAX_VALUE);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
@@ -13,6 +12,7 @@ import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.cluster.Objection;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.kafka.controller.ControllerDesk;

@@ -1,13 +1,9 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.net.SlowTasks;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.RequestContext;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.castellan.server.net.SlowTasks;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,8 +18,6 @@ public final class BulkWork {
   /** From so many entries on, a request would hold up the other connections of its event loop. */
   private static final int MANY_ENTRIES = 100;
 
-  
-
   private BulkWork() {}
 
   /** The pool. Its threads start with the first task and end when they are idle. */
@@ -37,16 +31,15 @@ public final class BulkWork {
       work.run();
       return;
     }
-    executor().execute(
-        () -> {
-          try {
-            work.run();
-          } catch (RuntimeException bug) {
-            log.error("handler failed request=[{}]", context, bug);
-            answer.close("handler failed");
-          }
-        });
+    executor()
+        .execute(
+            () -> {
+              try {
+                work.run();
+              } catch (RuntimeException bug) {
+                log.error("handler failed request=[{}]", context, bug);
+                answer.close("handler failed");
+              }
+            });
   }
-
-  
 }

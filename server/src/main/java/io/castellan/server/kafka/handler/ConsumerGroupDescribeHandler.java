@@ -73,7 +73,8 @@ public final class ConsumerGroupDescribeHandler
         new Outcomes<>(
             groupIds.size(),
             described ->
-                answer.send(new ConsumerGroupDescribe.Response(0, named.expand(context, described))));
+                answer.send(
+                    new ConsumerGroupDescribe.Response(0, named.expand(context, described))));
     for (int i = 0; i < groupIds.size(); i++) {
       int place = i;
       String groupId = groupIds.get(i);

@@ -73,8 +73,12 @@ public final class DescribeConfigsHandler
       DescribeConfigs.Request request,
       Answer<DescribeConfigs.Response> answer) {
     // A broker has about ten times as many configs as a topic.
-long weight = request.resources().stream().mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1).sum();
-BulkWork.run(weight,
+    long weight =
+        request.resources().stream()
+            .mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1)
+            .sum();
+    BulkWork.run(
+        weight,
         context,
         answer,
         () -> answer.send(new DescribeConfigs.Response(0, new Results(context, request))));

@@ -65,7 +65,8 @@ public final class DescribeProducersHandler
     Repeats<TopicPartition> named = Repeats.of(all);
     Outcomes<PartitionResponse> outcomes =
         new Outcomes<>(
-            named.distinct().size(), found -> answer.send(response(request, named.expand(context, found))));
+            named.distinct().size(),
+            found -> answer.send(response(request, named.expand(context, found))));
     Map<String, Boolean> allowed = new HashMap<>();
     int part = 0;
     for (TopicPartition one : named.distinct()) {

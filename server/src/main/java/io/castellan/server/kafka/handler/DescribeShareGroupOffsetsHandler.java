@@ -84,7 +84,8 @@ public final class DescribeShareGroupOffsetsHandler
     Outcomes<DescribeShareGroupOffsets.Response.Group> outcomes =
         new Outcomes<>(
             wanted.size(),
-            all -> answer.send(new DescribeShareGroupOffsets.Response(0, named.expand(context, all))));
+            all ->
+                answer.send(new DescribeShareGroupOffsets.Response(0, named.expand(context, all))));
     for (int i = 0; i < wanted.size(); i++) {
       int part = i;
       DescribeShareGroupOffsets.Request.Group group = wanted.get(i);

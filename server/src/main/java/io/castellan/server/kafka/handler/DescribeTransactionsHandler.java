@@ -55,7 +55,8 @@ public final class DescribeTransactionsHandler
     Outcomes<TransactionState> outcomes =
         new Outcomes<>(
             ids.size(),
-            states -> answer.send(new DescribeTransactions.Response(0, named.expand(context, states))));
+            states ->
+                answer.send(new DescribeTransactions.Response(0, named.expand(context, states))));
     for (int i = 0; i < ids.size(); i++) {
       int place = i;
       String id = ids.get(i);

@@ -129,8 +129,12 @@ public final class OffsetFetchHandler
       answer.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), List.of()));
       return;
     }
-    if (count > 1 && groupsWanted.stream().map(OffsetFetch.Request.Group::groupId).distinct().count() < count) { context.onRepeatedResults(); }
-boolean byId = context.version() >= IDS_SINCE;
+    if (count > 1
+        && groupsWanted.stream().map(OffsetFetch.Request.Group::groupId).distinct().count()
+            < count) {
+      context.onRepeatedResults();
+    }
+    boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
     AtomicReferenceArray<OffsetFetch.Response.Group> found = new AtomicReferenceArray<>(count);
     AtomicInteger left = new AtomicInteger(count);

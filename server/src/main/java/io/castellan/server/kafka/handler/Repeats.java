@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries of a request that may name something more than once. The work is done once for each
  * distinct entry, and the response repeats the same result object, as Apache Kafka repeats the
- * result. So a repeated entry costs only its encoding, which {@link RequestContext#onRepeatedResults} bounds.
+ * result. So a repeated entry costs only its encoding, which {@link
+ * RequestContext#onRepeatedResults} bounds.
  *
  * @param <T> an entry
  */
@@ -64,7 +65,11 @@ final class Repeats<T> {
   }
 
   /** The result of each of the request's entries, from those of the {@link #distinct} ones. */
-  <R> List<R> expand(RequestContext context, List<R> results) { if (repeated.isEmpty()) { return results; } context.onRepeatedResults();
+  <R> List<R> expand(RequestContext context, List<R> results) {
+    if (repeated.isEmpty()) {
+      return results;
+    }
+    context.onRepeatedResults();
     return Arrays.stream(slots).mapToObj(results::get).toList();
   }
 }

@@ -61,7 +61,8 @@ public final class ShareGroupDescribeHandler
     List<String> ids = named.distinct();
     Outcomes<ShareGroupDescribe.Response.DescribedGroup> outcomes =
         new Outcomes<>(
-            ids.size(), all -> answer.send(new ShareGroupDescribe.Response(0, named.expand(context, all))));
+            ids.size(),
+            all -> answer.send(new ShareGroupDescribe.Response(0, named.expand(context, all))));
     for (int i = 0; i < ids.size(); i++) {
       int part = i;
       String groupId = ids.get(i);

@@ -55,7 +55,8 @@ public final class StreamsGroupDescribeHandler
         new Outcomes<>(
             ids.size(),
             described ->
-                answer.send(new StreamsGroupDescribe.Response(0, named.expand(context, described))));
+                answer.send(
+                    new StreamsGroupDescribe.Response(0, named.expand(context, described))));
     for (int i = 0; i < ids.size(); i++) {
       int slot = i;
       String groupId = ids.get(i);

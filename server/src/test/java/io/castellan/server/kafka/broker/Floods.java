@@ -138,8 +138,8 @@ final class Floods {
     } else if (value instanceof BufferedRecords records) {
       return RecordsPayload.of(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer())));
     } else if (value instanceof String text) {
-String brief = text.substring(0, Math.min(text.length(), 30)); // so that a flood fits a frame
-return variant < 0 ? brief : brief + variant;
+      String brief = text.substring(0, Math.min(text.length(), 30)); // so that a flood fits a frame
+      return variant < 0 ? brief : brief + variant;
     }
     return variant >= 0 && value instanceof Integer number ? (Object) (number + variant) : value;
   }

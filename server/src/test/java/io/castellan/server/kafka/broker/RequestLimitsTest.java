@@ -1,7 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.kafka.protocol.message.OffsetCommit;
-import java.util.function.IntFunction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -15,6 +13,7 @@ import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.broker.Floods.Flood;
@@ -31,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -257,15 +257,37 @@ class RequestLimitsTest {
   }
 
   @Test
-void repeatingALargeResultIsLimitedInProportionToTheRequest() throws Exception {
-OffsetCommit.Request.Partition offset = new OffsetCommit.Request.Partition(0, 1, -1, -1, "m".repeat(4000));
-ask(ApiKey.OFFSET_COMMIT, 8, new OffsetCommit.Request("large", -1, "", null, -1, List.of(new OffsetCommit.Request.Topic(TOPIC, Uuid.ZERO, List.of(offset)))));
-IntFunction<OffsetFetch.Request> repeated = times -> new OffsetFetch.Request("", List.of(), Collections.nCopies(times, new OffsetFetch.Request.Group("large", null, -1, null)), false);
-assertEquals(200, ((OffsetFetch.Response) Objects.requireNonNull(ask(ApiKey.OFFSET_FETCH, 8, repeated.apply(200)))).groups().size());
-assertNull(ask(ApiKey.OFFSET_FETCH, 8, repeated.apply(400)));
-assertLogged("Name each entry once"); }
+  void repeatingALargeResultIsLimitedInProportionToTheRequest() throws Exception {
+    OffsetCommit.Request.Partition offset =
+        new OffsetCommit.Request.Partition(0, 1, -1, -1, "m".repeat(4000));
+    ask(
+        ApiKey.OFFSET_COMMIT,
+        8,
+        new OffsetCommit.Request(
+            "large",
+            -1,
+            "",
+            null,
+            -1,
+            List.of(new OffsetCommit.Request.Topic(TOPIC, Uuid.ZERO, List.of(offset)))));
+    IntFunction<OffsetFetch.Request> repeated =
+        times ->
+            new OffsetFetch.Request(
+                "",
+                List.of(),
+                Collections.nCopies(times, new OffsetFetch.Request.Group("large", null, -1, null)),
+                false);
+    assertEquals(
+        200,
+        ((OffsetFetch.Response)
+                Objects.requireNonNull(ask(ApiKey.OFFSET_FETCH, 8, repeated.apply(200))))
+            .groups()
+            .size());
+    assertNull(ask(ApiKey.OFFSET_FETCH, 8, repeated.apply(400)));
+    assertLogged("Name each entry once");
+  }
 
-@Test
+  @Test
   void tooManyNewPartitionsAreRefused() throws IOException {
     CreateTopics.Response.CreatableTopicResult result = create("many", 50_000);
     assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
