@@ -77,6 +77,7 @@ class DamagedDerivedFilesTest {
       byte[] before = Files.readAllBytes(index);
       damage(index, "empty");
       test.restart();
+      test.log.close(); // the active segment's entries are in memory until then
       assertEquals(9 * OffsetIndex.ENTRY_BYTES, before.length);
       assertArrayEquals(before, Files.readAllBytes(index));
     }
