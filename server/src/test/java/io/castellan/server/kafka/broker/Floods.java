@@ -8,11 +8,9 @@ import io.castellan.kafka.protocol.schema.MessageSchema;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -49,22 +47,14 @@ final class Floods {
 
   private Floods() {}
 
-  /** A flood for each array that is not empty in one of the samples. */
+  /** A flood for each array, made from the first sample. */
   static Collection<Flood> of(ApiKey api, int version, List<? extends Record> samples) {
-    Map<String, Flood> floods = new LinkedHashMap<>();
-    for (Record sample : samples) {
-      MessageSchema schema = MessageSchema.of(sample.getClass(), version);
-      Record fitted = WireClient.fit(schema, sample);
-      findArrays(
-          schema,
-          fitted,
-          List.of(),
-          path -> {
-            Flood flood = new Flood(api, version, fitted, path);
-            floods.putIfAbsent(flood.toString(), flood);
-          });
-    }
-    return floods.values();
+    MessageSchema schema = MessageSchema.of(samples.get(0).getClass(), version);
+    Record fitted = WireClient.fit(schema, samples.get(0));
+    List<Flood> floods = new ArrayList<>();
+    findArrays(
+        schema, fitted, List.of(), path -> floods.add(new Flood(api, version, fitted, path)));
+    return floods;
   }
 
   private static void findArrays(
@@ -73,13 +63,11 @@ final class Floods {
       List<FieldSchema> outer,
       Consumer<List<FieldSchema>> found) {
     for (FieldSchema field : schema.fixed()) {
-      if (field.type() instanceof FieldType.ArrayOf array
-          && get(field, struct) instanceof List<?> list
-          && !list.isEmpty()) {
+      if (field.type() instanceof FieldType.ArrayOf array) {
         List<FieldSchema> path = Stream.concat(outer.stream(), Stream.of(field)).toList();
         found.accept(path);
         if (array.element() instanceof FieldType.Struct element) {
-          findArrays(element.schema(), list.get(0), path, found);
+          findArrays(element.schema(), first(field, struct), path, found);
         }
       }
     }
@@ -89,7 +77,7 @@ final class Floods {
       MessageSchema schema, Object struct, List<FieldSchema> path, int entries, boolean distinct) {
     FieldSchema field = path.get(0);
     FieldType type = ((FieldType.ArrayOf) field.type()).element();
-    Object first = ((List<?>) Objects.requireNonNull(get(field, struct))).get(0);
+    Object first = first(field, struct);
     List<?> filled =
         path.size() > 1
             ? List.of(
@@ -105,6 +93,31 @@ final class Floods {
     return build(
         schema,
         each -> each.index() == field.index() ? filled : copy(each.type(), get(each, struct), -1));
+  }
+
+  /** The first element of an array; a made-up one if it has none. */
+  private static Object first(FieldSchema array, Object struct) {
+    return get(array, struct) instanceof List<?> list && !list.isEmpty()
+        ? list.get(0)
+        : any(((FieldType.ArrayOf) array.type()).element());
+  }
+
+  private static Object any(FieldType type) {
+    if (type instanceof FieldType.Struct struct) {
+      return build(
+          struct.schema(),
+          field ->
+              field.present() && field.type() == FieldType.Scalar.STRING
+                  ? SampleRequests.TOPIC
+                  : field.defaultValue());
+    }
+    return switch ((FieldType.Scalar) type) {
+      case STRING -> SampleRequests.TOPIC;
+      case INT8 -> Byte.valueOf((byte) 1);
+      case INT32 -> Integer.valueOf(0);
+      case INT64 -> Long.valueOf(0);
+      default -> throw new AssertionError("an array of " + type);
+    };
   }
 
   private static int nestedEntries(FieldType type, @Nullable Object value) {
