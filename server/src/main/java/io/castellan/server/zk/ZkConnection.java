@@ -53,11 +53,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
-   * How many unanswered requests of one connection pause its input. Their responses share the
-   * tree's data, and are encoded only while the client reads. With one more chunk it is still below
-   * the default {@code globalOutstandingLimit}, so one client alone is not held back by that.
+   * How many unanswered requests of one connection pause its input: enough that one pipelining
+   * client fills a group commit. Their responses share the tree's data, and are encoded only while
+   * the client reads.
    */
-  private static final int MAX_OUTSTANDING = 960;
+  private static final int MAX_OUTSTANDING = 2048;
 
   private static final int FRAME_LENGTH_BYTES = 4;
 

@@ -64,7 +64,7 @@ class HalfCloseTest {
   @ParameterizedTest
   @EnumSource
   void pipelinedWritesAndLargeReadsBeforeAPartialFrame(HalfClosingClient client) throws Exception {
-    int creates = 600;
+    int creates = 2100;
     int reads = 8;
     String path = "/" + client;
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
