@@ -45,11 +45,14 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
   private static final List<String> UNLIMITED =
       List.of(
           "org.apache.zookeeper.audit.",
+          SERVER + "BrokerBesideMember",
           SERVER + "Castellan",
           SERVER + "Node",
           SERVER + "config.",
           SERVER + "derived.",
           SERVER + "storage.",
+          SERVER + "kafka.broker.LateTransactions",
+          SERVER + "kafka.broker.LogConfigs",
           SERVER + "kafka.cluster.",
           SERVER + "kafka.controller.",
           SERVER + "kafka.group.GroupDeletions",

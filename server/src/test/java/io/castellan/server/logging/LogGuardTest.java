@@ -122,6 +122,14 @@ class LogGuardTest {
   }
 
   @Test
+  void reportsEveryHangingTransaction() {
+    for (int i = 0; i < 10; i++) {
+      context.getLogger("io.castellan.server.kafka.broker.LateTransactions").warn("n={}", i);
+    }
+    assertEquals(10, lines().size());
+  }
+
+  @Test
   void survivesAConfigurationReload() {
     context.reset();
     configure();
