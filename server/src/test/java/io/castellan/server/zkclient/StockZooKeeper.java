@@ -32,6 +32,14 @@ public final class StockZooKeeper implements AutoCloseable {
     server.closeSession(sessionId);
   }
 
+  /** Expires every session except one. */
+  public void expireAllExcept(long sessionId) {
+    server.getSessionTracker().globalSessions().stream()
+        .filter(id -> id != sessionId)
+        .toList()
+        .forEach(this::expire);
+  }
+
   /** Break every connection; sessions live on. */
   public void dropConnections() {
     connections.getConnections().forEach(c -> c.close(null));

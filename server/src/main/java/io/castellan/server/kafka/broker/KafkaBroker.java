@@ -206,7 +206,6 @@ public final class KafkaBroker implements AutoCloseable {
         new ListenerChanges(security, bound, member, watch, upkeepLane);
     AclStore acls = authorizer == null ? member.accessRules() : aclStore(member);
     if (authorizer != null) {
-      await(acls.follow());
       authorizer.follow(acls::table);
     }
     await(member.readUsers());
@@ -447,10 +446,14 @@ public final class KafkaBroker implements AutoCloseable {
             directories.online().get(0).path().resolve(SESSION_FILE)));
   }
 
-  /** The ACLs in the broker's ZooKeeper, or in the one that the authorizer's own keys name. */
+  /**
+   * Loads the ACLs from the broker's ZooKeeper, or from the one that the authorizer's own keys
+   * name.
+   */
   private AclStore aclStore(ClusterMember member) throws Exception {
     ZooKeeperConnect own = AuthorizerZooKeeper.of(config.settings(), config.zooKeeper());
     if (own == null) {
+      await(member.accessRules().follow());
       return member.accessRules();
     }
     ChannelSecurity security =

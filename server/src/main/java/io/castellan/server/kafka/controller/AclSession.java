@@ -13,19 +13,23 @@ import io.castellan.server.zkclient.ZkSettings;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The authorizer's own ZooKeeper session, for ACLs that are stored apart from the broker's metadata
  * ({@code authorizer.zookeeper.url}). Owned by its lane; the public methods are for any thread.
  */
 public final class AclSession implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(AclSession.class);
+
   private final ZooKeeperConnect connect;
   private final String address;
   private final Lane lane;
   private final ZkClient zk;
   private final Znodes znodes;
   private final AclStore store;
-  private final CompletableFuture<AclStore> ready = new CompletableFuture<>();
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private boolean closed;
 
   /** Starts to connect. */
@@ -46,9 +50,10 @@ public final class AclSession implements AutoCloseable {
   }
 
   /**
-   * Waits for the session and creates the chroot if it is missing.
+   * Waits for the session, creates the chroot if it is missing, and loads the ACLs.
    *
-   * @return the store; fails with {@link MembershipException} if ZooKeeper cannot be used
+   * @return the store, which follows changes from now on; fails with {@link MembershipException} if
+   *     ZooKeeper cannot be used
    */
   public CompletableFuture<AclStore> open() {
     lane.execute(
@@ -58,7 +63,21 @@ public final class AclSession implements AutoCloseable {
               lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
           createChroot();
         });
-    return ready;
+    return ready.thenCompose(connected -> store.follow()).thenApply(loaded -> onLoaded());
+  }
+
+  /** A mistyped chroot is created like any other, so an empty store deserves a warning. */
+  private AclStore onLoaded() {
+    int resources = store.table().rules().size();
+    if (resources == 0) {
+      log.warn(
+          "The authorizer's ZooKeeper has no ACLs. If there should be some, check"
+              + " authorizer.zookeeper.url; ACLs stored anywhere else are not enforced address={}",
+          address);
+    } else {
+      log.info("Loaded ACLs address={} resources={}", address, resources);
+    }
+    return store;
   }
 
   private void createChroot() {
@@ -66,7 +85,7 @@ public final class AclSession implements AutoCloseable {
         error -> {
           if (error == KeeperError.OK) {
             // Without a chroot nothing was sent, so a read proves that there is a session.
-            znodes.exists(AclChangeZnode.LITERAL_PARENT, false, read -> ready.complete(store));
+            znodes.exists(AclChangeZnode.LITERAL_PARENT, false, read -> ready.complete(null));
           } else {
             fail("cannot create the chroot: " + error);
           }

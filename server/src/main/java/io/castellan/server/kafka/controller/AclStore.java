@@ -68,6 +68,9 @@ public final class AclStore {
   /** What is known of all lists while they are read; null when nobody reads them. */
   private @Nullable Map<ResourcePattern, Set<AccessRule>> gathered;
 
+  /** Whether a change was missed during the current load, which must then be repeated. */
+  private boolean reloadPending;
+
   AclStore(Znodes znodes, Executor lane, LongSupplier wallClockMs) {
     this.znodes = znodes;
     this.reader = new ClusterReader(znodes);
@@ -117,6 +120,8 @@ public final class AclStore {
             onListFailure(parent, result.error());
             return;
           }
+          // Sequence numbers go back if ZooKeeper was restored or wiped.
+          lastSequences.remove(parent);
           for (String name : result.get().children()) {
             lastSequences.merge(parent, AclChangeZnode.sequence(name), Math::max);
           }
@@ -127,6 +132,7 @@ public final class AclStore {
   private void readAll() {
     Map<ResourcePattern, Set<AccessRule>> fresh = new HashMap<>();
     gathered = fresh;
+    reloadPending = false;
     List<ResourcePattern> found = new ArrayList<>();
     List<ResourcePattern> parents = new ArrayList<>();
     for (ResourceType type : ResourceType.values()) {
@@ -159,10 +165,36 @@ public final class AclStore {
   }
 
   private void onAllRead(Map<ResourcePattern, Set<AccessRule>> fresh) {
-    if (gathered == fresh) {
-      gathered = null;
+    if (gathered != fresh) {
+      return;
+    }
+    gathered = null;
+    // Deleting the last ACL leaves a change notification behind; losing the data does not.
+    if (fresh.isEmpty() && !lists.isEmpty() && lastSequences.isEmpty()) {
+      log.error(
+          "All ACLs are missing from ZooKeeper, which may have lost its data. The ACLs loaded before"
+              + " stay in force, but not after a restart. Restore ZooKeeper or create them again"
+              + " resources={}",
+          lists.size());
+    } else {
       lists = fresh;
-      publish(() -> known.complete(null));
+    }
+    publish(() -> known.complete(null));
+    if (reloadPending) {
+      readAll();
+    }
+  }
+
+  /** A change notification was unusable, so any resource may have changed. */
+  private void reload(String notification, Object reason) {
+    log.warn(
+        "Cannot read an ACL change notification; reloading all ACLs path={} reason={}",
+        notification,
+        reason);
+    if (gathered == null) {
+      readAll();
+    } else {
+      reloadPending = true;
     }
   }
 
@@ -283,11 +315,14 @@ public final class AclStore {
         false,
         result -> {
           if (!result.isOk()) {
+            if (result.error() != KeeperError.SESSION_EXPIRED) {
+              reload(path, result.error());
+            }
             return;
           }
           ResourcePattern pattern = AclChangeZnode.read(path, result.get().data());
           if (pattern == null) {
-            log.warn("change of access rules not understood path={}", path);
+            reload(path, "unknown format");
           } else {
             znodes.read(
                 AclZnode.path(pattern),

@@ -1,0 +1,128 @@
+package io.castellan.server.kafka.controller;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.acl.AccessRule;
+import io.castellan.server.kafka.acl.AclTable;
+import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.ResourcePattern;
+import io.castellan.server.kafka.acl.ResourceType;
+import io.castellan.server.kafka.znodes.AclZnode;
+import io.castellan.server.zkclient.ZkServers;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The authorizer's own session keeps its ACLs current, and never drops them by accident. */
+class AclSessionTest extends MemberFixture {
+  private static final String CHROOT = "/acls";
+  private static final String CHANGES = CHROOT + "/kafka-acl-changes";
+  private static final String FIRST_CHANGE = CHANGES + "/acl_changes_0000000000";
+
+  private AclSession session;
+  private AclStore store;
+
+  /** Starts without the chroot, and ends with one protected topic. */
+  @BeforeEach
+  void open() throws Exception {
+    session =
+        new AclSession(
+            BrokerConfig.of(properties(CHROOT)).zooKeeper(),
+            ZkServers.tcp(transport, List.of(zookeeper.address())),
+            lane);
+    store = session.open().get(30, TimeUnit.SECONDS);
+    writeAcl("first");
+    notifyChange("Topic:first");
+    awaitProtected("first");
+  }
+
+  @AfterEach
+  void close() {
+    session.close();
+  }
+
+  @Test
+  void reloadsAndWatchesAgainAfterSessionExpiry() throws Exception {
+    writeAcl("missed");
+    expireAndAwaitReload();
+    assertEquals(Set.of("first", "missed"), protectedTopics());
+
+    writeAcl("later");
+    notifyChange("Topic:later");
+    awaitProtected("first", "missed", "later");
+  }
+
+  @Test
+  void dropsTheLastAclIfItWasDeletedDuringSessionExpiry() throws Exception {
+    delete(path("first"));
+    expireAndAwaitReload();
+    assertEquals(Set.of(), protectedTopics());
+  }
+
+  @Test
+  void keepsAclsAndFollowsChangesAfterZooKeeperLostItsData() throws Exception {
+    delete(path("first"));
+    delete(FIRST_CHANGE);
+    delete(CHANGES);
+    expireAndAwaitReload();
+    assertEquals(Set.of("first"), protectedTopics());
+
+    writeAcl("later");
+    notifyChange("Topic:later");
+    assertEquals(KeeperError.OK, exists(FIRST_CHANGE), "the sequence number is reused");
+    awaitProtected("first", "later");
+  }
+
+  @Test
+  void reloadsAfterAChangeNotificationThatItCannotRead() throws Exception {
+    writeAcl("later");
+    notifyChange("malformed");
+    awaitProtected("first", "later");
+  }
+
+  private void expireAndAwaitReload() throws Exception {
+    AclTable before = store.table();
+    zookeeper.expireAllExcept(tool.sessionId());
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (store.table() == before && System.nanoTime() < deadline) {
+      exists(CHROOT); // a round trip, instead of spinning
+    }
+    assertNotSame(before, store.table(), "the ACLs were not reloaded");
+  }
+
+  private void awaitProtected(String... topics) throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (!protectedTopics().equals(Set.of(topics))) {
+      assertTrue(System.nanoTime() < deadline, () -> "ACLs exist for " + protectedTopics());
+      exists(CHROOT);
+    }
+  }
+
+  private Set<String> protectedTopics() {
+    return store.table().rules().keySet().stream()
+        .map(ResourcePattern::name)
+        .collect(Collectors.toSet());
+  }
+
+  private void writeAcl(String topic) throws Exception {
+    AccessRule rule = new AccessRule("User:alice", "*", Operation.READ, true);
+    put(path(topic), new String(AclZnode.write(Set.of(rule)), UTF_8));
+  }
+
+  private void notifyChange(String text) throws Exception {
+    createSequential(CHANGES + "/acl_changes_", text);
+  }
+
+  private static String path(String topic) {
+    return CHROOT + AclZnode.path(new ResourcePattern(ResourceType.TOPIC, topic, false));
+  }
+}
