@@ -76,8 +76,11 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
     List<ConfigParser.Entry> entries = ConfigParser.parse(TextFile.of(file), syntax);
     Map<String, String> values = new TreeMap<>();
     entries.forEach(entry -> values.put(entry.key(), entry.value()));
+    values.remove(""); // Properties makes an empty key of a lone backslash; no such key is used
     if (isAscii(file) && entries.stream().allMatch(entry -> entry.extensions().isEmpty())) {
-      assertEquals(PropertiesFile.parseOrEmpty(file), values);
+      Map<String, String> expected = PropertiesFile.parseOrEmpty(file);
+      expected.remove("");
+      assertEquals(expected, values);
     }
     return values;
   }
