@@ -26,6 +26,7 @@ final class FuzzRun implements AutoCloseable {
 
   private final FuzzTarget target;
   private final Path directory;
+  private final long overheadPerByte;
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.castellan");
   private final @Nullable Level previousLevel = logger.getLevel();
   private final Thread thread = Thread.currentThread();
@@ -33,7 +34,11 @@ final class FuzzRun implements AutoCloseable {
   private @Nullable RuntimeException loggedBug;
   private long allocatedBytes;
 
-  FuzzRun(FuzzTarget target, Path directory) {
+  /**
+   * @param overheadPerByte what instrumentation may allocate for each byte of an input
+   */
+  FuzzRun(FuzzTarget target, Path directory, long overheadPerByte) {
+    this.overheadPerByte = overheadPerByte;
     this.target = target;
     this.directory = directory;
     errors.start();
@@ -53,7 +58,7 @@ final class FuzzRun implements AutoCloseable {
     if (loggedBug != null) {
       throw loggedBug;
     }
-    long limit = target.allocationLimitBytes(input.length);
+    long limit = target.allocationLimitBytes(input.length) + overheadPerByte * input.length;
     if (allocatedBytes > limit) {
       // Class loading allocates too, but only the first time.
       measure(input);

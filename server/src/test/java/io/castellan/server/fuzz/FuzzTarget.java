@@ -41,7 +41,7 @@ public interface FuzzTarget {
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   default void acceptsSeedsAndSurvivesMutations(@TempDir Path directory) throws Exception {
-    try (FuzzRun run = new FuzzRun(this, directory)) {
+    try (FuzzRun run = new FuzzRun(this, directory, 0)) {
       List<byte[]> seeds = run.seeds();
       for (int i = 0; i < seeds.size(); i++) {
         assertTrue(accepts(run, seeds.get(i)), "seed " + i + " was rejected");
