@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.schema.FieldType;
 import io.castellan.kafka.protocol.schema.MessageSchema;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /** A connection that speaks any API in any version, one request after the other. */
 final class WireClient implements AutoCloseable {
   private static final int SOON_MS = 20_000;
+
+  /** Leak detection would record a stack trace for each field of a large request. */
+  private static final ByteBufAllocator UNTRACKED = new UnpooledByteBufAllocator(false, true);
 
   private final Codecs codecs = Codecs.interpreted();
   private final Socket socket;
@@ -98,12 +102,12 @@ final class WireClient implements AutoCloseable {
   private <Q extends Record> byte[] write(ApiKey api, int version, String clientId, Q request) {
     List<Object> parts = new ArrayList<>();
     OutboundFrame.request(
-            UnpooledByteBufAllocator.DEFAULT,
+            UNTRACKED,
             new RequestHeader(api, (short) version, ++correlationId, clientId),
             codecs.of((Class<Q>) request.getClass(), version),
             request)
         .transferTo(parts);
-    ByteBuf frame = Unpooled.buffer();
+    ByteBuf frame = UNTRACKED.buffer();
     for (Object part : parts) {
       ByteBuf bytes = (ByteBuf) part;
       frame.writeBytes(bytes);
