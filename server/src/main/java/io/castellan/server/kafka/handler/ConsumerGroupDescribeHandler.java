@@ -116,7 +116,7 @@ public final class ConsumerGroupDescribeHandler
       shown.addAll(member.target());
       for (TopicIdPartition partition : shown) {
         TopicImage topic = image.topic(partition.topicId());
-        if (topic != null && !context.sees(ResourceType.TOPIC, topic.name())) {
+        if (topic != null && !context.mayWithTopic(Operation.DESCRIBE, topic.name())) {
           return without(
               groupId,
               ErrorCode.TOPIC_AUTHORIZATION_FAILED,

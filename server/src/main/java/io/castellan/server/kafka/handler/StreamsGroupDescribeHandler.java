@@ -96,7 +96,7 @@ public final class StreamsGroupDescribeHandler
     if (group instanceof StreamsGroup streams) {
       GroupPicture picture = streams.describe();
       for (String topic : StreamsGroupPicture.topics(picture)) {
-        if (!context.sees(ResourceType.TOPIC, topic)) {
+        if (!context.mayWithTopic(Operation.DESCRIBE, topic)) {
           return failed(
               groupId,
               ErrorCode.TOPIC_AUTHORIZATION_FAILED,
