@@ -45,6 +45,20 @@ class DeletedFilesTest {
   }
 
   @Test
+  void aTruncatedLogIsReplacedByASnapshot() throws Exception {
+    try (TestServer server = TestServer.start(directory);
+        ZooKeeper client = server.client()) {
+      create(client, "/before");
+      Files.write(files("log.").get(0), new byte[0]);
+      create(client, "/behind-the-hole");
+      await(() -> files("snapshot.").size() > 1);
+      create(client, "/after");
+    }
+    assertEquals(1, files("truncated-log.").size());
+    assertNodes(directory, "after", "before", "behind-the-hole");
+  }
+
+  @Test
   void deletedSnapshotsAreWrittenAgain() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {

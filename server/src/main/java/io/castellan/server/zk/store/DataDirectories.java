@@ -184,21 +184,26 @@ public final class DataDirectories implements AutoCloseable {
             clock::nanoTime,
             logSizeFactor,
             this::writeSnapshot,
-            txnLog.recoveryFiles());
+            txnLog.recoveryFiles(),
+            txnLog.volumes());
     epochs = store.epochs();
     return store;
   }
 
   /** Creates the directories and the epoch files again if they were deleted. On the txnlog lane. */
   void restoreDerivedFiles() {
-    layout.recreateIfDeleted();
+    txnLog.volumes().ensureDirectories();
     if (epochs != null) {
       epochs.restoreIfDeleted();
     }
   }
 
-  /** Returns the snapshot and logs that a restart would need and that were deleted. */
+  /**
+   * Returns the snapshot and logs that a restart would need and that were deleted. A truncated log
+   * counts as deleted.
+   */
   List<Path> findMissingFiles() {
+    txnLog.rollIfTruncated();
     return txnLog.recoveryFiles().findMissing();
   }
 
@@ -207,13 +212,20 @@ public final class DataDirectories implements AutoCloseable {
    * DeletedFileMonitor} looked. After the lanes have stopped.
    */
   public void snapshotIfFilesAreMissing(ZnodeTree tree) {
+    txnLog.rollIfUsable();
     List<Path> missing = findMissingFiles();
     if (!missing.isEmpty()) {
       log.warn(
           "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before shutdown files={}",
           missing);
-      restoreDerivedFiles();
-      writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
+      try {
+        restoreDerivedFiles();
+        writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
+      } catch (StorageException e) {
+        log.error(
+            "Cannot write the snapshot; restore the missing files before the next start: {}",
+            e.getMessage());
+      }
     }
   }
 
@@ -271,7 +283,8 @@ public final class DataDirectories implements AutoCloseable {
   }
 
   private Path write(SnapshotImage image, SnapshotSettings settings, BooleanSupplier awaited) {
-    layout.recreateIfDeleted();
+    txnLog.volumes().ensureDirectories();
+    txnLog.recoveryFiles().storeGap(layout);
     Path file = SnapshotWriter.write(layout, new ImageSource(image), settings, awaited);
     txnLog.recoveryFiles().onSnapshotWritten(new StoreLayout.ZxidFile(file, image.zxid()));
     return file;

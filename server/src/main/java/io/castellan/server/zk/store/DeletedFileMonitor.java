@@ -50,7 +50,8 @@ public final class DeletedFileMonitor {
       directories.restoreDerivedFiles();
     } catch (StorageException e) {
       if (checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {
-        log.error("Cannot restore deleted ZooKeeper files; check the volume: {}", e.getMessage());
+        log.error(
+            "Cannot write to the ZooKeeper data directory; check the volume: {}", e.getMessage());
       }
       checksSinceLoss++;
       return;

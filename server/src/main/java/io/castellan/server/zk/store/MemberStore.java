@@ -21,6 +21,7 @@ public final class MemberStore {
   private final EpochFiles epochs;
   private final double logSizeFactor;
   private final RecoveryFiles recoveryFiles;
+  private final StoreVolumes volumes;
 
   /**
    * @param logSizeFactor how much of the log is read for a learner, in parts of a snapshot
@@ -32,14 +33,16 @@ public final class MemberStore {
       LongSupplier nanoTime,
       double logSizeFactor,
       Consumer<SnapshotImage> snapshots,
-      RecoveryFiles recoveryFiles) {
+      RecoveryFiles recoveryFiles,
+      StoreVolumes volumes) {
+    this.volumes = volumes;
     this.recoveryFiles = recoveryFiles;
     this.layout = layout;
     this.settings = settings;
     this.nanoTime = nanoTime;
     this.logSizeFactor = logSizeFactor;
     this.snapshots = snapshots;
-    this.epochs = new EpochFiles(layout.snapshotDirectory(), layout::recreateIfDeleted);
+    this.epochs = new EpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
   }
 
   /** The epochs of this server. */
@@ -58,7 +61,7 @@ public final class MemberStore {
    * no log was deleted. {@link Long#MAX_VALUE} if there is no such snapshot.
    */
   public long oldestZxid() {
-    layout.recreateIfDeleted();
+    volumes.ensureDirectories();
     long lostThroughZxid = recoveryFiles.lostThroughZxid();
     return layout.snapshots().stream()
         .mapToLong(StoreLayout.ZxidFile::zxid)
@@ -97,7 +100,7 @@ public final class MemberStore {
    * comes; then the rest goes, for it leads elsewhere.
    */
   public void install(SnapshotImage image) {
-    layout.recreateIfDeleted();
+    volumes.ensureDirectories();
     LogTruncation.cutLogs(layout, image.zxid(), settings.maxLengthBytes());
     List<StoreLayout.ZxidFile> before = layout.snapshots();
     snapshots.accept(image);

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.store;
 
+import io.castellan.server.storage.Checkpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -7,13 +8,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The files that a restart would need: the newest snapshot, and the logs with transactions after
  * it. Thread-safe; the txnlog and snapshot lanes report to it once per file.
  */
 final class RecoveryFiles {
+  private static final Logger log = LoggerFactory.getLogger(RecoveryFiles.class);
   private static final long STILL_OPEN = Long.MAX_VALUE;
+
+  /** Holds {@link #lostThroughZxid} as a decimal number; exists only after a log was lost. */
+  private static final String GAP_FILE = "castellan.log-gap";
 
   /** An upper bound for the zxids in each log. */
   private final Map<Path, Long> lastZxids = new HashMap<>();
@@ -25,6 +32,7 @@ final class RecoveryFiles {
   synchronized void rescan(StoreLayout layout, long lastZxid) {
     lastZxids.clear();
     snapshot = null;
+    lostThroughZxid = Math.min(lastZxid, Math.max(lostThroughZxid, readGap(layout)));
     List<StoreLayout.ZxidFile> logs = layout.logs();
     for (int i = 0; i < logs.size(); i++) {
       long bound = i + 1 < logs.size() ? logs.get(i + 1).zxid() - 1 : lastZxid;
@@ -38,17 +46,17 @@ final class RecoveryFiles {
     }
   }
 
-  synchronized void onLogOpened(Path log) {
-    lastZxids.put(log, STILL_OPEN);
+  synchronized void onLogOpened(Path file) {
+    lastZxids.put(file, STILL_OPEN);
   }
 
-  synchronized void onLogClosed(Path log, long lastZxid) {
+  synchronized void onLogClosed(Path file, long lastZxid) {
     if (snapshot != null && lastZxid <= snapshot.zxid()) {
-      lastZxids.remove(log);
+      lastZxids.remove(file);
     } else {
-      lastZxids.put(log, lastZxid);
+      lastZxids.put(file, lastZxid);
     }
-    if (Files.notExists(log)) {
+    if (Files.notExists(file)) {
       lostThroughZxid = Math.max(lostThroughZxid, lastZxid);
     }
   }
@@ -67,15 +75,45 @@ final class RecoveryFiles {
       missing.add(snapshot.path());
     }
     lastZxids.forEach(
-        (log, lastZxid) -> {
-          if (Files.notExists(log)) {
-            missing.add(log);
+        (file, lastZxid) -> {
+          if (Files.notExists(file)) {
+            missing.add(file);
             if (lastZxid != STILL_OPEN) {
               lostThroughZxid = Math.max(lostThroughZxid, lastZxid);
             }
           }
         });
     return missing;
+  }
+
+  /**
+   * Records a gap in the logs for later runs, before the snapshot that lets them start despite it.
+   * The logs do not show a gap at the end of an epoch, so a DIFF sync would skip its transactions.
+   * Not synchronized: the txnlog lane must not wait for this fsync.
+   */
+  void storeGap(StoreLayout layout) {
+    long zxid = lostThroughZxid();
+    if (zxid > 0 && zxid != readGap(layout)) {
+      gapFile(layout).write(Long.toString(zxid));
+    }
+  }
+
+  /** An unreadable file means that the gap may be anywhere. */
+  private static long readGap(StoreLayout layout) {
+    Checkpoint file = gapFile(layout);
+    String text = file.read();
+    try {
+      return text == null ? 0 : Long.parseLong(text.trim());
+    } catch (NumberFormatException e) {
+      log.warn(
+          "The record of a gap in the transaction logs is corrupt; older logs are not used to sync learners file={}",
+          file.path());
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private static Checkpoint gapFile(StoreLayout layout) {
+    return new Checkpoint(layout.logDirectory().resolve(GAP_FILE));
   }
 
   /** The highest zxid of a log that was found deleted: the logs have a gap up to it. */

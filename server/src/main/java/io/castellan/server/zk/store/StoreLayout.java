@@ -91,18 +91,6 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     return directory.resolve(VERSION_DIRECTORY);
   }
 
-  /** Creates the directories again if they were deleted under the running server. */
-  void recreateIfDeleted() {
-    for (Path directory : List.of(snapshotDirectory, logDirectory)) {
-      if (Files.notExists(directory)) {
-        log.warn(
-            "A ZooKeeper data directory was deleted; creating it again. In an ensemble, check that myid still exists dir={}",
-            directory);
-        Directories.create(directory);
-      }
-    }
-  }
-
   /** Returns the logs, oldest first. */
   public List<ZxidFile> logs() {
     return list(logDirectory, LOG_PREFIX);

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.Directories;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.LogMetrics;
 import io.castellan.server.zk.peer.TxnLogWriter;
@@ -8,6 +9,9 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -48,12 +52,18 @@ public final class TxnLog implements TxnLogWriter {
   private final ByteBuf gathered = Unpooled.directBuffer(GATHER_BYTES);
   private final JuteWriter writer = new JuteWriter(gathered);
   private final RecoveryFiles recoveryFiles = new RecoveryFiles();
+  private final StoreVolumes volumes;
   private long lastZxid;
   private @Nullable SpareLog spare;
   private @Nullable AppendFile file;
   private @Nullable StorageException failure;
   private long fileSize;
   private long zeroedUntil;
+
+  /** Where the entries of the open file ended at the last truncation check or first write. */
+  private long checkedPosition;
+
+  private boolean truncated;
 
   /** On which page the first entry begins that has not been forced; -1 when all have been. */
   private long batchPage = -1;
@@ -69,6 +79,7 @@ public final class TxnLog implements TxnLogWriter {
   public TxnLog(
       StoreLayout layout, TxnLogSettings settings, LongSupplier nanoTime, LogMetrics metrics) {
     this.layout = layout;
+    this.volumes = new StoreVolumes(layout);
     this.settings = settings;
     this.nanoTime = nanoTime;
     this.metrics = metrics;
@@ -77,6 +88,24 @@ public final class TxnLog implements TxnLogWriter {
   /** The files that a restart needs; this log keeps its part of them current. */
   RecoveryFiles recoveryFiles() {
     return recoveryFiles;
+  }
+
+  StoreVolumes volumes() {
+    return volumes;
+  }
+
+  /** Rolls if another process has truncated the open file. */
+  void rollIfTruncated() {
+    if (failure == null && file != null && wasTruncated(file)) {
+      roll();
+    }
+  }
+
+  /** Rolls, unless the log has failed. */
+  void rollIfUsable() {
+    if (failure == null) {
+      roll();
+    }
   }
 
   /**
@@ -131,7 +160,11 @@ public final class TxnLog implements TxnLogWriter {
     }
     try {
       doForce(current);
+      boolean damaged = wasTruncated(current);
       current.close();
+      if (damaged) {
+        setAside(current.path());
+      }
     } catch (StorageException e) {
       throw fail(e);
     }
@@ -144,9 +177,7 @@ public final class TxnLog implements TxnLogWriter {
   @Override
   public void close() {
     try {
-      if (failure == null) {
-        roll();
-      }
+      rollIfUsable();
     } finally {
       gathered.release();
       if (file != null) {
@@ -194,7 +225,7 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   private AppendFile create(long zxid) {
-    layout.recreateIfDeleted();
+    volumes.ensureDirectories();
     Path path = layout.log(zxid);
     SpareLog made = spare;
     zeroedUntil = made == null ? 0 : made.zeroedBytes();
@@ -204,11 +235,49 @@ public final class TxnLog implements TxnLogWriter {
       created = AppendFile.create(path);
     }
     file = created;
+    checkedPosition = 0;
+    truncated = false;
     recoveryFiles.onLogOpened(path);
     fileSize = Math.max(LogFormat.HEADER_BYTES, zeroedUntil);
     batchPage = 0;
     gathered.writeInt(LogFormat.MAGIC).writeInt(LogFormat.VERSION).writeLong(0);
     return created;
+  }
+
+  /**
+   * The size does not show a truncation, because the next write extends the file again and leaves
+   * zeros before it. So this reads the byte that ended the last entry at the previous check, and
+   * the one that ends it now.
+   */
+  private boolean wasTruncated(AppendFile current) {
+    truncated |=
+        !entryEndsAt(current, checkedPosition) || !entryEndsAt(current, current.position());
+    checkedPosition = current.position();
+    return truncated;
+  }
+
+  private static boolean entryEndsAt(AppendFile current, long position) {
+    if (position == 0) {
+      return true;
+    }
+    ByteBuffer last = ByteBuffer.allocate(1);
+    try {
+      return current.channel().read(last, position - 1) == 1 && last.get(0) == LogFormat.END;
+    } catch (IOException e) {
+      throw StorageException.failed("read", current.path(), e);
+    }
+  }
+
+  /** Recovery would refuse a log with a hole. Under another name it counts as deleted. */
+  private static void setAside(Path path) {
+    if (Files.exists(path)) {
+      Path target = path.resolveSibling("truncated-" + path.getFileName());
+      Directories.rename(path, target);
+      log.warn(
+          "Another process truncated the open transaction log; a snapshot will replace it. Exclude this directory from log rotation file={} renamedTo={}",
+          path,
+          target);
+    }
   }
 
   private void doForce(AppendFile current) {
@@ -233,6 +302,9 @@ public final class TxnLog implements TxnLogWriter {
       makeRoom(current, gathered.readableBytes());
       current.append(gathered);
       gathered.clear();
+      if (checkedPosition == 0) {
+        checkedPosition = current.position();
+      }
     }
   }
 
