@@ -1,9 +1,11 @@
 package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.LeakCheck;
+import io.castellan.compat.harness.Matrix;
 import io.castellan.compat.harness.Probe;
 import io.castellan.compat.harness.StockRelease;
 import io.castellan.compat.harness.Waiting;
@@ -21,6 +23,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -30,6 +33,9 @@ class HealthChecksTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String NOT_SERVING =
       "This ZooKeeper instance is not currently serving requests";
+  private static final String[] CONFIG = {
+    "admin.enableServer=true", "admin.serverAddress=127.0.0.1", "4lw.commands.whitelist=*"
+  };
   private static final Pattern STATUS_FIELD = Pattern.compile("\"(command|error)\" : (.*[^,\\s])");
   private static final List<String> WORDS =
       List.of(
@@ -84,7 +90,34 @@ class HealthChecksTest {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
+  void aLeaderThatLosesItsQuorumReportsThatItIsNotServing() throws Exception {
+    try (Workspace workspace = new Workspace("health");
+        Members members = new Members(workspace.directory("ensemble"), 2, 0, CONFIG)) {
+      Map<Integer, @Nullable StockRelease> castellans = new HashMap<>();
+      castellans.put(1, null);
+      castellans.put(2, null);
+      members.start(castellans);
+      members.awaitLeader(2);
+      assertTrue(Probe.fourLetterWord(members.port(2), "mntr").contains("zk_synced_followers\t"));
+      assertFalse(Probe.fourLetterWord(members.port(1), "mntr").contains("zk_synced_followers\t"));
+      assertFalse(command(members, 2, "ruok").body().contains(NOT_SERVING));
+
+      members.kill(1);
+      Waiting.until("the leader to stop serving", LIMIT, () -> members.mode(2).isEmpty());
+      assertEquals("imok", Probe.fourLetterWord(members.port(2), "ruok"));
+      for (String name : List.of("srvr", "conf", "mntr")) {
+        assertEquals(NOT_SERVING, Probe.fourLetterWord(members.port(2), name).strip(), name);
+      }
+      for (String name : List.of("ruok", "srvr", "conf")) {
+        assertTrue(command(members, 2, name).body().contains(NOT_SERVING), name);
+      }
+      assertEquals(500, command(members, 2, "monitor").statusCode());
+    }
+  }
+
+  @Test
   void everyStateIsReportedAsByApache() throws Exception {
+    Assumptions.assumeTrue(Matrix.isFull());
     Map<String, String> apache = observe(StockRelease.ZOOKEEPER_3_9_6);
     Map<String, String> castellan = observe(null);
     apache.forEach((check, expected) -> assertEquals(expected, castellan.get(check), check));
@@ -95,14 +128,7 @@ class HealthChecksTest {
   private Map<String, String> observe(@Nullable StockRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();
     try (Workspace workspace = new Workspace("health");
-        Members members =
-            new Members(
-                workspace.directory("ensemble"),
-                2,
-                1,
-                "admin.enableServer=true",
-                "admin.serverAddress=127.0.0.1",
-                "4lw.commands.whitelist=*")) {
+        Members members = new Members(workspace.directory("ensemble"), 2, 1, CONFIG)) {
       members.addJvmOptions("-Dreadonlymode.enabled=true");
       Map<Integer, @Nullable StockRelease> voters = new HashMap<>();
       voters.put(1, release);
@@ -139,17 +165,20 @@ class HealthChecksTest {
       results.put(state + ": " + word, summary);
     }
     for (String command : COMMANDS) {
-      URI uri = URI.create("http://127.0.0.1:" + members.adminPort(id) + "/commands/" + command);
-      HttpResponse<String> response =
-          http.send(
-              HttpRequest.newBuilder(uri).timeout(LIMIT).build(),
-              HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response = command(members, id, command);
       results.put(
           state + ": /commands/" + command,
           response.statusCode() == 200
               ? summarize(response.body())
               : "status " + response.statusCode());
     }
+  }
+
+  private HttpResponse<String> command(Members members, int id, String command)
+      throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + members.adminPort(id) + "/commands/" + command);
+    return http.send(
+        HttpRequest.newBuilder(uri).timeout(LIMIT).build(), HttpResponse.BodyHandlers.ofString());
   }
 
   private static String summarize(String json) {
