@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.CastellanProcess;
 import io.castellan.compat.harness.Jvm;
 import io.castellan.compat.harness.LeakCheck;
+import io.castellan.compat.harness.Matrix;
 import io.castellan.compat.harness.Ports;
 import io.castellan.compat.harness.Probe;
 import io.castellan.compat.harness.ServerProcess;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -76,6 +78,31 @@ class NullFieldsTest {
   void otherRequests() {
     Twins.Both<List<String>> both = twins.ask(port -> run(port, NullCases.others()));
     assertSameLines(both.stock(), both.ours());
+  }
+
+  @Test
+  void multiReadIgnoresWatchFlags() {
+    List<Op> ops =
+        List.of(
+            Ops.create("/unwatched", "data"),
+            Ops.multiRead(Ops.read(4, "/unwatched", true), Ops.read(8, "/unwatched", true)),
+            Ops.setData("/unwatched", null, -1),
+            Ops.create("/unwatched/child", "data"));
+    Twins.Both<List<String>> both = twins.ask(port -> run(port, List.of(ops)));
+    assertSameLines(both.stock(), both.ours());
+  }
+
+  @Test
+  void aWatchOnANullPathIsListedAsNull() {
+    twins.assertAlike(
+        port -> {
+          try (RawSession session = RawSession.open(port)) {
+            session.ask(Ops.addWatch(null, 0));
+            return Probe.fourLetterWord(port, "wchp").lines().filter("null"::equals).toList();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 
   @Test
@@ -159,6 +186,7 @@ class NullFieldsTest {
   /** Runs the writes through the follower of two servers; a null release is Castellan. */
   private static void assertForwardedWrites(
       @Nullable StockRelease follower, @Nullable StockRelease leader) throws IOException {
+    Assumptions.assumeTrue(Matrix.isFull());
     try (Workspace workspace = new Workspace("null-quorum");
         Members members =
             new Members(workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {

@@ -7,6 +7,7 @@ import io.castellan.server.zk.request.Client;
 import io.castellan.server.zk.request.ConnectionStats;
 import io.castellan.server.zk.session.Session;
 import io.castellan.server.zk.tree.Watcher;
+import io.castellan.zk.protocol.jute.NullString;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -119,7 +120,9 @@ final class ConnectionCommands {
     Map<Long, List<String>> bySession = new TreeMap<>();
     for (Client client : rooms.clients().all()) {
       if (!client.watched().dataPaths().isEmpty()) {
-        bySession.put(idOf(client), List.copyOf(client.watched().dataPaths()));
+        bySession.put(
+            idOf(client),
+            client.watched().dataPaths().stream().map(NullString::printable).toList());
       }
     }
     Map<String, @Nullable Object> keys = new LinkedHashMap<>();
@@ -134,7 +137,9 @@ final class ConnectionCommands {
         .watches()
         .forEachDataPath(
             (path, watchers) ->
-                byPath.put(path, watchers.stream().map(ConnectionCommands::idOf).toList()));
+                byPath.put(
+                    NullString.printable(path),
+                    watchers.stream().map(ConnectionCommands::idOf).toList()));
     Map<String, @Nullable Object> keys = new LinkedHashMap<>();
     keys.put("path_to_session_ids", byPath);
     return keys;

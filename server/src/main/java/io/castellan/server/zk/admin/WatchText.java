@@ -6,6 +6,7 @@ import io.castellan.server.zk.request.Clients;
 import io.castellan.server.zk.session.Session;
 import io.castellan.server.zk.tree.WatchTable;
 import io.castellan.server.zk.tree.Watcher;
+import io.castellan.zk.protocol.jute.NullString;
 
 /** The texts of {@code wchs}, {@code wchc} and {@code wchp}, which tell of data watches only. */
 final class WatchText {
@@ -32,7 +33,11 @@ final class WatchText {
         client
             .watched()
             .dataPaths()
-            .forEach(path -> text.append('\t').append(LogText.escape(path)).append('\n'));
+            .forEach(
+                path ->
+                    text.append('\t')
+                        .append(LogText.escape(NullString.printable(path)))
+                        .append('\n'));
       }
     }
     return text.append('\n').toString();
@@ -42,7 +47,7 @@ final class WatchText {
     StringBuilder text = new StringBuilder();
     watches.forEachDataPath(
         (path, watchers) -> {
-          text.append(LogText.escape(path)).append('\n');
+          text.append(LogText.escape(NullString.printable(path))).append('\n');
           for (Watcher watcher : watchers) {
             text.append('\t').append(sessionOf((Client) watcher)).append('\n');
           }

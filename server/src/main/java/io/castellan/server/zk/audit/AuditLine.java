@@ -3,6 +3,7 @@ package io.castellan.server.zk.audit;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.jute.NullString;
 import java.util.List;
 
 /**
@@ -50,7 +51,7 @@ final class AuditLine {
   }
 
   AuditLine znode(String path) {
-    return with("znode", path);
+    return with("znode", NullString.printable(path));
   }
 
   AuditLine znodeType(String type) {
@@ -60,7 +61,8 @@ final class AuditLine {
   AuditLine acl(List<Acl> acl) {
     StringBuilder entries = new StringBuilder();
     for (Acl entry : acl) {
-      entries.append(entry.id().scheme()).append(':').append(entry.id().id()).append(':');
+      entries.append(NullString.printable(entry.id().scheme())).append(':');
+      entries.append(NullString.printable(entry.id().id())).append(':');
       entries.append(letters(entry.perms()));
       if (entries.length() > MAX_VALUE) {
         break; // a list of thousands is cut below

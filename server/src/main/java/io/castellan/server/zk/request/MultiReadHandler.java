@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** multiRead (22): several getData and getChildren, each with its own outcome. */
+/**
+ * multiRead (22): several getData and getChildren, each with its own outcome. Their watch flags are
+ * ignored, as in Apache ZooKeeper.
+ */
 final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
 
@@ -59,7 +62,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
       }
       lookups.add(lookup);
     }
-    lookups.forEach(lookup -> lookup.countAndWatch(client));
+    lookups.forEach(lookup -> lookup.count(client));
     return new Results(KeeperError.OK, lookups);
   }
 
@@ -101,16 +104,9 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
               : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
     }
 
-    void countAndWatch(Client client) {
-      if (node == null) {
-        return;
-      }
-      if (op instanceof GetData.Request get) {
-        client.countRead(get.path(), node.dataBytes());
-        Reads.watchData(client, get.path(), get.watch());
-      } else if (op instanceof GetChildren.Request list) {
-        client.countRead(list.path(), 0);
-        Reads.watchChildren(client, list.path(), list.watch());
+    void count(Client client) {
+      if (node != null) {
+        client.countRead(pathOf(op), op instanceof GetData.Request ? node.dataBytes() : 0);
       }
     }
 
