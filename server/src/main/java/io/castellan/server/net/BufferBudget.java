@@ -5,14 +5,15 @@ import io.netty.util.internal.PlatformDependent;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the memory that all client connections together hold for peers that do not read.
- * Thread-safe.
+ * Bounds the memory that all client connections together hold for peers that do not read their
+ * responses or finish their requests. Thread-safe.
  *
  * <p>Backpressure bounds each connection, but not their sum. Over the budget, the connection that
  * has gone longest without progress is closed. Connections whose responses fit into the socket's
@@ -37,6 +38,9 @@ final class BufferBudget {
   private final Set<Account> accounts = new LinkedHashSet<>();
 
   private long totalBytes;
+
+  /** Connections that were closed, but whose decoders have not released their buffers yet. */
+  private final AtomicInteger releasing = new AtomicInteger();
 
   BufferBudget(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -103,6 +107,14 @@ final class BufferBudget {
       }
     }
 
+    /**
+     * Whether this connection should not grow before the event loop has run its tasks. One poll
+     * reads all ready sockets, and only then do closed connections release their input.
+     */
+    boolean shouldYield() {
+      return measuredBytes > 0 && releasing.get() > 0;
+    }
+
     private long measure() {
       long bytes = backlogBytes.getAsLong();
       return bytes < MIN_BYTES || !channel.isOpen() ? 0 : bytes;
@@ -135,14 +147,16 @@ final class BufferBudget {
         return;
       }
       log.warn(
-          "Closing the connection that has not read its responses for longest, because all"
-              + " connections together buffer too much. Fix the client, or raise -D{} peer={}"
-              + " bufferedBytes={} limitBytes={}",
+          "Closing the longest-stalled connection, because all connections together buffer too"
+              + " much. Its client does not read its responses or finish its request. Fix the"
+              + " client, or raise -D{} peer={} bufferedBytes={} limitBytes={}",
           PROPERTY,
           channel.remoteAddress(),
           measuredBytes,
           maxBytes);
+      releasing.incrementAndGet();
       RequestGate.abort(channel);
+      channel.eventLoop().execute(releasing::decrementAndGet); // runs after channelInactive
     }
   }
 }

@@ -14,6 +14,11 @@ public interface Framing {
    */
   int nextChunkBytes(ByteBuf input);
 
+  /** How many bytes of a request that is not complete yet have been dispatched; 0 if unknown. */
+  default long incompleteBytes() {
+    return 0;
+  }
+
   /**
    * Framing for one connection whose requests each follow a four-byte big-endian length.
    *

@@ -14,6 +14,8 @@ final class LengthPrefixFraming implements Framing {
   /** What is left of the current frame's body; 0 within a prefix. */
   private long bodyBytesLeft;
 
+  private long bodyBytesSeen;
+
   LengthPrefixFraming(int requestsPerChunk) {
     this.requestsPerChunk = requestsPerChunk;
   }
@@ -28,6 +30,7 @@ final class LengthPrefixFraming implements Framing {
         int skipped = (int) Math.min(bodyBytesLeft, end - position);
         position += skipped;
         bodyBytesLeft -= skipped;
+        bodyBytesSeen = bodyBytesLeft == 0 ? 0 : bodyBytesSeen + skipped;
       } else if (prefixBytes == 0 && end - position >= Integer.BYTES) {
         bodyBytesLeft = input.getUnsignedInt(position);
         position += Integer.BYTES;
@@ -43,5 +46,10 @@ final class LengthPrefixFraming implements Framing {
       }
     }
     return position - input.readerIndex();
+  }
+
+  @Override
+  public long incompleteBytes() {
+    return bodyBytesSeen;
   }
 }

@@ -56,6 +56,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   private @Nullable ChannelHandlerContext context;
   private @Nullable StallTimer stallTimer;
   private long heldBytes;
+  private boolean countsIncompleteRequest;
   private boolean paused;
 
   private int turnChunks;
@@ -97,6 +98,11 @@ public final class RequestGate extends ChannelDuplexHandler {
       channel.pipeline().addFirst(new TlsHalfClose());
     }
     channel.pipeline().addLast(this);
+  }
+
+  /** Counts a partly received request as backlog, for a decoder that has no budget of its own. */
+  public void countIncompleteRequest() {
+    countsIncompleteRequest = true;
   }
 
   Channel channel() {
@@ -195,6 +201,9 @@ public final class RequestGate extends ChannelDuplexHandler {
         releaseHeld();
       }
       account.update();
+    } else if (countsIncompleteRequest) {
+      account.update();
+      turnOver |= account.shouldYield();
     }
     proceed();
   }
@@ -338,8 +347,11 @@ public final class RequestGate extends ChannelDuplexHandler {
   }
 
   private long backlogBytes() {
+    // The decoder's buffer grows by doubling.
+    long decoderBytes = countsIncompleteRequest ? 2 * framing.incompleteBytes() : 0;
     return unsentBytes()
         + queuedResponseBytes.getAsLong()
+        + decoderBytes
         + Math.max(0, heldBytes - ORDINARY_HELD_BYTES);
   }
 }

@@ -83,6 +83,7 @@ final class ZkListener implements AutoCloseable {
           return;
         }
         RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(REQUESTS_PER_CHUNK));
+        gate.countIncompleteRequest();
         ZkConnection connection = new ZkConnection(channel, gate, rooms);
         if (tls != null) {
           tls.prepare(channel, connection);

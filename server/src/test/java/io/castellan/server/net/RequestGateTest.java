@@ -207,6 +207,24 @@ class RequestGateTest {
     assertEquals(List.of(false, true), openConnections());
   }
 
+  @Test
+  void requestsCountTowardsTheBudgetUntilTheyAreComplete() {
+    sendingAllButOneByte().channel.writeInbound(Unpooled.buffer().writeZero(1));
+    for (int i = 0; i < 3; i++) {
+      sendingAllButOneByte();
+    }
+    assertEquals(List.of(true, false, true, true), openConnections());
+  }
+
+  private Connection sendingAllButOneByte() {
+    Connection connection = new Connection(10);
+    connection.gate.countIncompleteRequest();
+    connection.channel.pipeline().remove(connection);
+    connection.channel.writeInbound(Unpooled.buffer().writeInt(MIB + 1).writeZero(MIB));
+    connection.channel.releaseInbound();
+    return connection;
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 7, 100})
   void framingFindsEveryFrameEndHoweverTheStreamIsSplit(int readBytes) {
@@ -245,6 +263,7 @@ class RequestGateTest {
   /** A server's pipeline for requests that consist of a number. */
   private final class Connection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
+    final RequestGate gate;
     final ReplyQueue replies;
     final List<Reply> requests = new ArrayList<>();
     final List<Integer> ids = new ArrayList<>();
@@ -253,7 +272,7 @@ class RequestGateTest {
     Consumer<Reply> onRequest = reply -> {};
 
     Connection(int maxOutstanding) {
-      RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(1), budget);
+      gate = new RequestGate(channel, Framing.lengthPrefixed(1), budget);
       replies =
           new ReplyQueue(
               gate,
