@@ -376,7 +376,8 @@ public final class LogRecovery {
     producersAtEnd = replayed;
     resumed = true;
     if (checkpoints.recoveryPoint < mark.offset()) {
-      active.verifyLater(Math.max(checkpoints.recoveryPoint, active.baseOffset()), position);
+      active.verifyLater(
+          Math.max(checkpoints.recoveryPoint, active.baseOffset()), mark.offset(), position);
     }
     return read(last, position, mark.offset(), replayed);
   }

@@ -65,7 +65,6 @@ final class LogRepair {
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
       // The name of the new active segment keeps the end offset.
       segments.add(endOffset, config, active.createdMs());
-
       publish.run();
     }
     for (Segment segment : segments.array()) {
@@ -83,7 +82,7 @@ final class LogRepair {
         || (verification != null && segment.isIndexMissing())) {
       copy(segment, missing);
     } else if (segment.isIndexMissing()) {
-      replace(segment, SegmentRepair.reindex(segment, config.indexIntervalBytes()).segment());
+      replace(segment, SegmentRepair.reindex(segment, config.indexIntervalBytes()));
       warn(
           "Index was deleted while the server was running; rebuilt it",
           "segment={}",
@@ -114,9 +113,9 @@ final class LogRepair {
       segments.add(endOffset, config, segment.createdMs()); // its last batch may go
       publish.run();
     }
-    SegmentRepair.Result copied = SegmentRepair.copy(segment, until, config.indexIntervalBytes());
+    SegmentRepair.Result copied =
+        SegmentRepair.copy(segment, until, config.indexIntervalBytes(), owner::onRecordsLost);
     if (copied.lostFrom() >= 0) {
-      owner.onRecordsLost(copied.lostFrom());
       owner
           .logger()
           .log(

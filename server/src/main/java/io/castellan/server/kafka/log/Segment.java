@@ -220,9 +220,9 @@ public final class Segment {
     return pending == null || pending.isDone() ? null : pending;
   }
 
-  /** Recovery has skipped the batches from an offset up to a position. */
-  void verifyLater(long fromOffset, int until) {
-    verification = new Verification(this, fromOffset, positionOf(fromOffset), until);
+  /** Recovery has skipped the batches between two offsets, which end at a position. */
+  void verifyLater(long fromOffset, long untilOffset, int until) {
+    verification = new Verification(this, fromOffset, untilOffset, positionOf(fromOffset), until);
   }
 
   /** All of its indexes; what changes them is for the owner. */
@@ -643,14 +643,15 @@ public final class Segment {
 
   /** Truncates the log file at the end of a batch. {@link #truncateIndexes} comes next. */
   void truncateLog(int position) {
-    file().truncate(position);
-    cut |= position < size;
-    size = position;
-    sealed = false;
+    AppendFile open = file();
     Verification pending = verification;
     if (pending != null) {
       pending.truncateTo(position);
     }
+    open.truncate(position);
+    cut |= position < size;
+    size = position;
+    sealed = false;
     if (position == 0) {
       firstTimestampKnown = false;
       firstTimestamp = -1;

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * Builds the replacement of a segment whose files were deleted or damaged while the log is open. On
@@ -21,7 +22,7 @@ final class SegmentRepair {
   private static final String SUFFIX = ".repair" + SegmentFiles.DELETED;
 
   /**
-   * A replacement.
+   * A copy.
    *
    * @param lostFrom the first offset that it lacks, or -1 if it has every batch
    */
@@ -33,16 +34,17 @@ final class SegmentRepair {
   private SegmentRepair() {}
 
   /** Rebuilds the indexes from the log file, which stays as it is. */
-  static Result reindex(Segment old, int indexIntervalBytes) {
-    return new Result(install(old, old.path(), old.sizeInBytes(), indexIntervalBytes), -1);
+  static Segment reindex(Segment old, int indexIntervalBytes) {
+    return install(old, old.path(), old.sizeInBytes(), indexIntervalBytes);
   }
 
   /**
    * Copies the valid batches into a new file. An open file is readable even after it was deleted.
    *
    * @param endOffset the offset after the segment
+   * @param onLoss receives the first lost offset, while the damage is still in the file
    */
-  static Result copy(Segment old, long endOffset, int indexIntervalBytes) {
+  static Result copy(Segment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
     Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
     long lostFrom = -1;
     try {
@@ -60,11 +62,13 @@ final class SegmentRepair {
               scanValid(
                   BatchCursor.ofRecovery().over(old.path(), old.channel(), from, size),
                   offset,
+                  endOffset,
                   size);
           transfer(old, from, end.position, to);
           offset = end.offset;
           if (end.position < size && lostFrom < 0) {
-            lostFrom = Math.min(offset, endOffset);
+            lostFrom = offset;
+            onLoss.accept(lostFrom);
           }
           from =
               end.position == size
@@ -85,13 +89,18 @@ final class SegmentRepair {
    * Advances a cursor over batches with valid checksums and ascending offsets.
    *
    * @param offset the smallest that the first batch may have
+   * @param endOffset no batch may reach it; the checksum does not cover a batch's base offset
    * @param wanted the position at which to stop, or at the end of the batch that spans it
    */
-  static End scanValid(BatchCursor cursor, long offset, int wanted) {
+  static End scanValid(BatchCursor cursor, long offset, long endOffset, int wanted) {
     int position = cursor.position();
     long next = offset;
     try {
-      while (position < wanted && cursor.next() && cursor.baseOffset() >= next) {
+      while (position < wanted
+          && cursor.next()
+          && cursor.baseOffset() >= next
+          && cursor.lastOffset() >= next
+          && cursor.lastOffset() < endOffset) {
         cursor.ensureValid();
         position = cursor.end();
         next = cursor.lastOffset() + 1;

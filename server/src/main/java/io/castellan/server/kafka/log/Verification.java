@@ -16,18 +16,21 @@ public final class Verification {
 
   private final Segment segment;
   private final long fromOffset;
+  private final long untilOffset;
   private volatile int from;
   private volatile int until;
   private volatile boolean damaged;
 
   /**
    * @param fromOffset the recovery point
-   * @param from the position of a batch at or before it
+   * @param untilOffset the offset of the mark
+   * @param from the position of a batch at or before the recovery point
    * @param until the position of the mark
    */
-  Verification(Segment segment, long fromOffset, int from, int until) {
+  Verification(Segment segment, long fromOffset, long untilOffset, int from, int until) {
     this.segment = segment;
     this.fromOffset = fromOffset;
+    this.untilOffset = untilOffset;
     this.from = from;
     this.until = until;
   }
@@ -52,7 +55,7 @@ public final class Verification {
     return position < until && !isDone();
   }
 
-  /** The segment was truncated. */
+  /** The segment is about to be truncated. */
   void truncateTo(int position) {
     until = Math.min(until, position);
   }
@@ -62,10 +65,16 @@ public final class Verification {
     if (!segment.retain()) {
       return; // the log is closed, or has dropped the segment
     }
+    int end = until;
     try {
       int start = from;
-      int wanted = (int) Math.min(until, (long) start + STEP_BYTES);
+      int wanted = (int) Math.min(end, (long) start + STEP_BYTES);
       from = validUntil(BatchCursor.ofRecovery(), start, wanted);
+    } catch (StorageException failed) {
+      if (until
+          == end) { // else a follower truncated the file during the read; the step is repeated
+        throw failed;
+      }
     } finally {
       segment.release();
     }
@@ -94,7 +103,8 @@ public final class Verification {
   /** Returns the end of the valid batches, which is before {@code wanted} only at a damaged one. */
   private int validUntil(BatchCursor cursor, int start, int wanted) {
     cursor.over(segment.path(), segment.channel(), start, until);
-    int reached = SegmentRepair.scanValid(cursor, segment.baseOffset(), wanted).position();
+    int reached =
+        SegmentRepair.scanValid(cursor, segment.baseOffset(), untilOffset, wanted).position();
     if (reached < Math.min(wanted, until)) {
       damaged = true;
       segment.reportProblem();

@@ -517,9 +517,8 @@ final class Partition {
       repairQueued = true;
       lane.executeUnlent(
           () -> {
-            onUpkeep(
-                PartitionLog
-                    ::repair); // a failure here queues no other; the next reader or check does
+            // A failure here queues no other repair; the next reader or check does.
+            onUpkeep(PartitionLog::repair);
             repairQueued = false;
           });
     }

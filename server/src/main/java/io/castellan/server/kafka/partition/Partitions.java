@@ -115,6 +115,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     for (Recovery.Recovered one : recovery.recovered()) {
       Partition partition = newPartition(one.owner(), one.directory(), one.partitionLog());
       one.owner().put(one.directory(), partition);
+      partition.losses().restore();
       checkEnd(partition, one.directory());
     }
     int next = 0;

@@ -50,6 +50,11 @@ final class ReplicaLosses implements LogOwner {
     return this;
   }
 
+  /** Takes up a loss that the previous process had not dealt with. Before the first decision. */
+  void restore() {
+    lostFrom = LossFile.read(partition.log().directory()).orElse(NONE_LOST);
+  }
+
   @Override
   public PartitionLogger logger() {
     return storage.logger();
@@ -66,7 +71,10 @@ final class ReplicaLosses implements LogOwner {
     if (role.leads() && role.isr().size() == 1) {
       return;
     }
-    lostFrom = Math.min(lostFrom, fromOffset);
+    if (fromOffset < lostFrom) {
+      lostFrom = fromOffset;
+      LossFile.write(partition.log().directory(), fromOffset);
+    }
     if (role.leads() || role.follows()) {
       partition.withdraw();
       partition.lane().execute(this::startReporting);
@@ -119,10 +127,11 @@ final class ReplicaLosses implements LogOwner {
       return false;
     }
     partition.onStop(-1);
-    if (inSync) {
-      lostFrom = NONE_LOST;
-    } else if (decision.leader() >= 0) {
-      PartitionLog local = partition.log();
+    if (!inSync && decision.leader() < 0) {
+      return true; // an unclean election may still need the records after the gap
+    }
+    PartitionLog local = partition.log();
+    if (!inSync) {
       logger()
           .log(
               log,
@@ -134,10 +143,12 @@ final class ReplicaLosses implements LogOwner {
               lostFrom,
               local.logEndOffset());
       local.truncateTo(lostFrom, partition.lane().clock().wallClockMs());
-      lostFrom = NONE_LOST;
-      restoreTopicId(local);
-      storage.renewCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+      local.flush();
     }
+    restoreTopicId(local);
+    LossFile.delete(local.directory());
+    lostFrom = NONE_LOST;
+    storage.renewCheckpoints(partition.topicPartition(), () -> {}, () -> {});
     return true;
   }
 

@@ -59,6 +59,9 @@ public final class Upkeep {
   /** How many files of a lane are looked at that often; the others with the checkpoints. */
   private static final int FILES_PER_CHECK = 256;
 
+  /** Until a verification has ended, the log's recovery point cannot advance. */
+  private static final long VERIFY_RETRY_MS = 30_000;
+
   private final Settings settings;
   private final LongSupplier producerExpirationMs;
   private final Partitions partitions;
@@ -151,13 +154,12 @@ public final class Upkeep {
     }
   }
 
-  /**
-   * The broker's default retention may be shorter than that of a topic whose settings are unknown.
-   */
+  /** Skips a log whose topic config is unknown: the broker's default retention may be shorter. */
   static void applyRetention(Partition partition) {
+    // Separately: a repair may fail for lack of the disk space that retention frees.
+    partition.onUpkeep(PartitionLog::checkOpenFiles);
     partition.onUpkeep(
         log -> {
-          log.checkOpenFiles();
           if (partition.isConfigured()) {
             log.applyRetention(partition.lane().clock().wallClockMs());
             partition.losses().restoreTopicId(log);
@@ -230,6 +232,10 @@ public final class Upkeep {
                     failed.getMessage());
                 partition.onUnreadable();
                 partition.lane().execute(next);
+                if (failed.isRetriable()) {
+                  Lane owner = partition.lane();
+                  owner.execute(() -> owner.schedule(VERIFY_RETRY_MS, () -> verify(one, () -> {})));
+                }
               }
             });
   }
@@ -336,9 +342,8 @@ public final class Upkeep {
                         throw failed[0];
                       }
                       if (!task.isDone()) {
-                        partition
-                            .repairSoon(); // unless the log has deleted the segment, someone else
-                        // has
+                        // A segment is gone, perhaps deleted by someone other than the log.
+                        partition.repairSoon();
                       }
                     }));
   }

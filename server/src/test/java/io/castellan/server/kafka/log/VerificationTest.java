@@ -10,8 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -58,6 +61,22 @@ class VerificationTest {
       test.losePower();
       assertEquals(expected, test.readAll());
       assertEquals(6, test.appendValues(TestLog.NOW, "g"));
+    }
+  }
+
+  /** The checksum does not cover the base offset. */
+  @Test
+  void aBatchWithAGarbageOffsetDoesNotCostTheBatchesAfterIt() throws Exception {
+    try (TestLog test = killedWith(-1)) {
+      try (FileChannel file =
+          FileChannel.open(
+              SegmentFiles.path(test.directory, 0, SegmentFiles.LOG), StandardOpenOption.WRITE)) {
+        file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, 1000), BATCH_BYTES);
+      }
+      requireNonNull(test.log.pendingVerification()).advance();
+      test.log.repair();
+      assertEquals(List.of(1L), losses);
+      assertEquals(List.of("0:a", "2:c", "3:d", "4:e"), test.readAll());
     }
   }
 

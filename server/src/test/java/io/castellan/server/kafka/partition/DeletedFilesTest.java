@@ -117,6 +117,29 @@ class DeletedFilesTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLossIsRememberedAcrossARestartUntilTheLogIsTruncated(boolean killed) throws Exception {
+    fill();
+    RunningPartitions first = start();
+    first.lead(ONE, 2, BOTH, BOTH);
+    delete(root.resolve("one-0/00000000000000000002.log"));
+    first.onLaneOf(ONE, () -> first.hosted(ONE).onUpkeep(PartitionLog::repair));
+    if (killed) {
+      first.kill();
+    } else {
+      first.close();
+    }
+    try (RunningPartitions broker = start()) {
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 3, BOTH, BOTH));
+      assertEquals(ErrorCode.NONE, broker.decide(ONE, 8, 4, List.of(8), BOTH));
+      assertEquals(2, broker.find(ONE).view().logEndOffset());
+    }
+    try (RunningPartitions broker = start()) {
+      assertEquals(ErrorCode.NONE, broker.lead(ONE, 5, BOTH, BOTH));
+    }
+  }
+
   @Test
   void aLogThatEndsBeforeItsHighWatermarkLeadsOnlyIfNoOtherReplicaIsInSync() throws Exception {
     fill();

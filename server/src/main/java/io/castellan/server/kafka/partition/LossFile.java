@@ -1,0 +1,57 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.storage.Checkpoint;
+import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code castellan.lost} in a partition's directory: the first offset that the replica has
+ * lost and not yet fetched again. A repaired log looks intact, so without this file a restart would
+ * leave a replica with a gap in the ISR.
+ *
+ * <p>A stale file costs only a needless fetch from the leader.
+ */
+final class LossFile {
+  private static final Logger log = LoggerFactory.getLogger(LossFile.class);
+
+  static final String NAME = "castellan.lost";
+
+  private LossFile() {}
+
+  /** Returns the first lost offset, if any; 0 if the file is unreadable. */
+  static OptionalLong read(Path directory) {
+    Path file = directory.resolve(NAME);
+    try {
+      String text = Files.exists(file) ? new Checkpoint(file).read() : null;
+      return text == null
+          ? OptionalLong.empty()
+          : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
+    } catch (StorageException | NumberFormatException unreadable) {
+      log.warn(
+          "Cannot read which records this replica has lost; it fetches all of them again if another replica is in sync file={}",
+          file);
+      return OptionalLong.of(0);
+    }
+  }
+
+  /** A failure is only logged: on a full disk, the repair that follows may be what frees space. */
+  static void write(Path directory, long fromOffset) {
+    try {
+      new Checkpoint(directory.resolve(NAME)).write(fromOffset + "\n");
+    } catch (StorageException failed) {
+      log.warn(
+          "Cannot record that this replica has lost records; do not restart the broker until the replica is in sync again fromOffset={} reason={}",
+          fromOffset,
+          failed.getMessage());
+    }
+  }
+
+  static void delete(Path directory) {
+    Directories.delete(directory.resolve(NAME));
+  }
+}
