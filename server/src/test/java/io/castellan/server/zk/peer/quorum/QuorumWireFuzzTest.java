@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -148,6 +149,9 @@ class QuorumWireFuzzTest implements FuzzTarget {
                 : PeerDecoding.fromLearner(packet, MAX_BYTES);
         if (message == null) {
           return null;
+        }
+        if (message instanceof PeerMessage.Pong pong) { // its sessions have no order
+          message = new PeerMessage.Pong(pong.zxid(), new TreeMap<>(pong.sessions()));
         }
         PeerEncoding.write(message, out);
       }
