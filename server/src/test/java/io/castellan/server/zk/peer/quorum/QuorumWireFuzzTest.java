@@ -21,6 +21,7 @@ import io.castellan.zk.protocol.quorum.PeerState;
 import io.castellan.zk.protocol.quorum.QuorumAuthPacket;
 import io.castellan.zk.protocol.quorum.QuorumPacket;
 import io.castellan.zk.protocol.quorum.QuorumPacketBoundary;
+import io.castellan.zk.protocol.txn.CloseSessionTxn;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -130,7 +131,23 @@ class QuorumWireFuzzTest implements FuzzTarget {
     return packet.bytesBefore((byte) 0xed) >= 0 || packet.bytesBefore((byte) 0xef) >= 0;
   }
 
-  /** Decodes and encodes a packet; null if it is incomplete. */
+  /** A list of paths too short to be valid can look like a digest; see {@link CloseSessionTxn}. */
+  private static boolean isAmbiguous(PeerMessage message) {
+    LoggedTxn logged = null;
+    if (message instanceof PeerMessage.Proposal proposal) {
+      logged = proposal.txn();
+    } else if (message instanceof PeerMessage.Inform inform) {
+      logged = inform.txn();
+    } else if (message instanceof PeerMessage.InformAndActivate inform) {
+      logged = inform.txn();
+    }
+    return logged != null
+        && logged.txn() instanceof CloseSessionTxn close
+        && close.pathsToDelete() != null
+        && close.pathsToDelete().stream().anyMatch(path -> path.length() < 2);
+  }
+
+  /** Decodes and encodes a packet; null if it is incomplete or cannot be compared. */
   private static @Nullable ByteBuf reencode(Kind kind, ByteBuf in) {
     ByteBuf out = Unpooled.buffer();
     JuteWriter writer = new JuteWriter(out);
@@ -147,7 +164,7 @@ class QuorumWireFuzzTest implements FuzzTarget {
             kind == Kind.FROM_LEADER
                 ? PeerDecoding.fromLeader(packet, MAX_BYTES)
                 : PeerDecoding.fromLearner(packet, MAX_BYTES);
-        if (message == null) {
+        if (message == null || isAmbiguous(message)) {
           return null;
         }
         if (message instanceof PeerMessage.Pong pong) { // its sessions have no order
