@@ -35,6 +35,7 @@ class LiteralChrootTest {
       assertEquals(literal, clusterId("b", "/kafka # our zk"), "an existing broker");
       assertEquals(literal, clusterId("c", "/kafka # our zk"), "a new broker of that cluster");
       assertEquals(intended, clusterId("a", "/kafka # our zk"), "a broker of the other cluster");
+      assertEquals(intended, clusterId("d", "/kafka\t# 数据"), "the literal chroot is no valid path");
     } finally {
       zooKeeper.close();
     }

@@ -245,6 +245,9 @@ final class ConfigFile {
       if (element.trim().startsWith("~")) {
         return "starts with ~, which is not expanded to a home directory. Write the full path";
       }
+      if (ConfigParser.startsWithQuote(element.trim())) {
+        return "has a quote that does not enclose the whole path. Remove the quotes";
+      }
     }
     if (escaped.indexOf('$') < 0 && escaped.indexOf('%') < 0) {
       return null;

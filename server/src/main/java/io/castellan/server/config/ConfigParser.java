@@ -11,6 +11,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Parses Java's properties syntax as people type it. A file that uses only that syntax, in ASCII,
@@ -106,6 +108,10 @@ final class ConfigParser {
     return (at - from) % 2 == 1;
   }
 
+  static boolean startsWithQuote(String text) {
+    return !text.isEmpty() && OPENING_QUOTES.indexOf(text.charAt(0)) >= 0;
+  }
+
   private static boolean holdsEntry(String line) {
     int at = skipBlanks(line, 0);
     if (at == line.length()) {
@@ -187,7 +193,10 @@ final class ConfigParser {
       extensions.add("comment after the value");
     }
     trimEnd(value, position < text.length());
-    if (syntax == ValueSyntax.LABEL) {
+    if (syntax == ValueSyntax.PRINCIPALS) {
+      normalizePrincipals(value);
+    }
+    if (syntax.isName()) {
       return asApacheReads(value.toString());
     }
     String result = list ? normalized(value, syntax) : value.toString();
@@ -202,7 +211,7 @@ final class ConfigParser {
       return false;
     }
     boolean numbered = at + 1 < text.length() && Character.isDigit(text.charAt(at + 1));
-    return !isEscaped(text, at - 1) && !(numbered && syntax == ValueSyntax.LABEL); // "Rack #3"
+    return !isEscaped(text, at - 1) && !(numbered && syntax.isName()); // "Rack #3"
   }
 
   /** Where the quote at {@link #position} closes, if it encloses a whole element; else -1. */
@@ -257,6 +266,18 @@ final class ConfigParser {
       }
     }
     return value.toString();
+  }
+
+  /**
+   * Replaces the full-width separators around the type {@code User}; the names stay as they are.
+   */
+  private void normalizePrincipals(StringBuilder value) {
+    Matcher type = Pattern.compile("(?:^|[;；])\\s*User[:：]").matcher(value.toString());
+    while (type.find()) {
+      for (int at = type.start(); at < type.end(); at++) {
+        value.setCharAt(at, halfWidthNoted(value.charAt(at)));
+      }
+    }
   }
 
   private String asApacheReads(String part) {

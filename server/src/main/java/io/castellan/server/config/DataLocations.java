@@ -1,5 +1,7 @@
 package io.castellan.server.config;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -50,6 +52,7 @@ final class DataLocations {
       if (intended == null) {
         continue;
       }
+      file.literal().computeIfPresent(key, (name, value) -> nameOnDisk(value));
       refuseIfUnreachable(file, key, file.literal().getOrDefault(key, ""));
       Path literal = path(file.literal().get(key));
       if (key.equals(DATA_LOG_DIR) && !file.literal().containsKey(key)) {
@@ -109,9 +112,35 @@ final class DataLocations {
     if (literal == null || literal.equals(file.values().get(CONNECT))) {
       return null;
     }
-    String chroot = chroot(resolved(file.literal()).getOrDefault(CONNECT, ""));
+    String connect = resolved(file.literal()).getOrDefault(CONNECT, "");
+    if (!hasUsableServer(connect)) {
+      return null;
+    }
+    String chroot = chroot(connect);
     boolean same = chroot.equals(chroot(resolved(file.values()).getOrDefault(CONNECT, "")));
     return same || chroot.endsWith("/") || chroot.contains("//") ? null : chroot;
+  }
+
+  /**
+   * Whether a broker could connect with this text. If not, no broker ever used its chroot, and a
+   * cluster there is another one: {@code zk:2181 # not /kafka}. An invalid port stops the start; a
+   * host that does not resolve is skipped.
+   */
+  private static boolean hasUsableServer(String connect) {
+    boolean usable = false;
+    for (String element : connect.split("/", 2)[0].split(",", -1)) {
+      String server = element.trim();
+      if (server.isEmpty()) {
+        continue;
+      }
+      try {
+        HostPort unused = HostPort.parse(CONNECT, server, 1);
+      } catch (ConfigException e) {
+        return false;
+      }
+      usable |= server.matches("[\\w.:%\\[\\]-]+");
+    }
+    return usable;
   }
 
   private static String chroot(String connect) {
@@ -217,6 +246,21 @@ final class DataLocations {
         throw new ConfigException(file.where(key) + ": " + ConfigException.describe(unreachable));
       }
     }
+  }
+
+  /**
+   * In an ASCII locale, {@code java.io.File} writes each other character of a name as {@code ?}.
+   * Returns that name if Apache ZooKeeper has stored files there and not under the literal name.
+   */
+  private static String nameOnDisk(String literal) {
+    String ascii = new String(literal.getBytes(US_ASCII), US_ASCII);
+    boolean replaced = !ascii.equals(literal) && hasZooKeeperFiles(ascii);
+    return replaced && !hasZooKeeperFiles(literal) ? ascii : literal;
+  }
+
+  private static boolean hasZooKeeperFiles(String name) {
+    Path dir = path(name);
+    return dir != null && contains(dir.resolve(VERSION_DIR), "{log,snapshot}.*");
   }
 
   private static boolean holdsZooKeeperData(Path dir) {

@@ -14,7 +14,10 @@ enum ValueSyntax {
   PATH_LIST,
   /** A name that other programs compare: comments and quotes, but Apache's reading of its bytes. */
   LABEL,
-  /** Principals: as a label, unless one is a distinguished name, which makes it free text. */
+  /**
+   * Principals: as a label, but the separators may be full-width. A distinguished name makes the
+   * whole value free text.
+   */
   PRINCIPALS,
   /** Distinguished names, rules and regular expressions: nothing. */
   FREE_TEXT,
@@ -98,12 +101,17 @@ enum ValueSyntax {
     if (this != PRINCIPALS) {
       return this;
     }
-    return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : LABEL;
+    return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : this;
   }
 
   /** Whether the value is taken exactly as Apache's servers take it. */
   boolean isVerbatim() {
     return this == FREE_TEXT || this == SECRET;
+  }
+
+  /** Whether other programs compare the value, so that its bytes keep Apache's reading. */
+  boolean isName() {
+    return this == LABEL || this == PRINCIPALS;
   }
 
   boolean isPath() {

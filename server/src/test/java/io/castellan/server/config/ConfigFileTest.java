@@ -165,6 +165,16 @@ class ConfigFileTest {
   }
 
   @Test
+  void principalsMayHaveFullWidthSeparatorsAndKeepTheirNames() throws IOException {
+    BrokerConfig clean = broker((BROKER + "super.users=User:a：b; User:c\n").getBytes(UTF_8));
+    BrokerConfig wide = broker((BROKER + "super.users=User：a：b； User：c\n").getBytes(UTF_8));
+
+    assertEquals(List.of(), clean.report().warnings());
+    assertEquals(clean.settings().originals(), wide.settings().originals());
+    assertEquals(1, wide.report().warnings().size());
+  }
+
+  @Test
   void plainPropertiesSyntaxGivesWhatTheJdkGives() {
     Random random = new Random(1);
     String alphabet = "ab==::  \t\\\\\n\n\r!tn";
@@ -191,6 +201,8 @@ class ConfigFileTest {
             "D:\\kafka\\temp", "log.dirs contains a backslash",
             "D:\\users", "log.dirs has a backslash before \"u\"",
             "/data\\", "log.dirs ends in a backslash",
+            "\"/data", "log.dirs has a quote that does not enclose",
+            "'/data'#big", "log.dirs has a quote that does not enclose",
             "/a, ~/data", "log.dirs starts with ~",
             "${KAFKA_HOME}/data", "log.dirs contains the variable ${KAFKA_HOME}",
             "$HOME/data", "log.dirs contains the variable $HOME");

@@ -105,6 +105,32 @@ class DataLocationsTest {
   }
 
   @Test
+  void aChrootInACommentCountsOnlyIfABrokerCouldConnectWithIt() throws IOException {
+    for (String connect :
+        List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
+      assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
+    }
+    for (String connect :
+        List.of("a:2181,b:2181 # was c:2181/old", "[::1]:2181,b:2181 # was: c/old")) {
+      BrokerConfig literal = broker("zookeeper.connect=" + connect).withLiteralChroot();
+
+      assertEquals("/old", Objects.requireNonNull(literal).zooKeeper().chroot(), connect);
+    }
+  }
+
+  @Test
+  void aDataDirThatWasCreatedInAnAsciiLocaleStaysInUse() throws IOException {
+    String text = "clientPort=1\ndataDir=@/zk #数据\n";
+    Path created = Files.createDirectories(dir.resolve("zk #??????/version-2"));
+    assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
+
+    Files.createFile(created.resolve("log.1"));
+
+    assertEquals(created.getParent(), zoo(text).disk().dataDir());
+    assertWarns("line 2: dataDir is read literally", zoo(text).report());
+  }
+
+  @Test
   void aDataDirThatACommentMadeStaysInUse() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk # data\n";
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
