@@ -14,6 +14,7 @@ import io.castellan.zk.protocol.message.SetWatches;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.local.LocalChannel;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.ScheduledFuture;
@@ -180,7 +181,14 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   void flush() {
     lastWrittenNanos = System.nanoTime();
-    open().flush();
+    ChannelHandlerContext active = open();
+    if (active.channel() instanceof LocalChannel) {
+      // A local channel delivers to its peer within the flush, and ignores a flush that the peer's
+      // reaction causes. So neither end may flush while the other's flush is on the stack.
+      active.executor().execute(active::flush);
+    } else {
+      active.flush();
+    }
   }
 
   /** Close the session; the server closes the connection when it has. */

@@ -1,0 +1,83 @@
+package io.castellan.server.zkclient;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.castellan.server.Ports;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.Transport;
+import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.KeeperError;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The client of a server in the same process, where both ends share one event loop. */
+class InProcessClientTest implements SessionListener {
+  /** So long that no ping flushes a forgotten request during the test. */
+  private static final int SESSION_TIMEOUT_MS = 600_000;
+
+  @TempDir Path dir;
+
+  @Test
+  void requestsThatWaitForTheSessionOrForEarlierResponsesAreSent() throws Exception {
+    Map<String, String> zooCfg =
+        Map.of(
+            "dataDir", dir.toString(),
+            "clientPort", String.valueOf(Ports.free()),
+            "clientPortAddress", "127.0.0.1",
+            "maxSessionTimeout", String.valueOf(SESSION_TIMEOUT_MS));
+    ZkSettings settings = new ZkSettings("", SESSION_TIMEOUT_MS);
+    int requests = 5 * settings.maxInFlight();
+    BlockingQueue<KeeperError> results = new LinkedBlockingQueue<>();
+    try (Transport transport = Transport.open("test", 1);
+        ZooKeeperServer server =
+            ZooKeeperServer.start(
+                ZooCfg.of(zooCfg, Map.of()), transport, Clock.SYSTEM, (lane, e) -> {});
+        ZkClient client =
+            ZkClient.start(
+                ZkServers.inProcess(server.localEventLoops(), server.localAddress()),
+                settings,
+                Runnable::run,
+                this)) {
+      for (int round = 0; round < 10; round++) {
+        // Submitted on the event loop, so that all of them wait before the first is sent.
+        server
+            .localEventLoops()
+            .execute(
+                () -> {
+                  for (int i = 0; i < requests; i++) {
+                    client.getData("/", false, result -> results.add(result.error()));
+                  }
+                });
+        for (int i = 0; i < requests; i++) {
+          KeeperError result = results.poll(20, TimeUnit.SECONDS);
+
+          assertNotNull(result, "no response to request " + i + " of round " + round);
+          assertEquals(KeeperError.OK, result);
+        }
+      }
+    }
+  }
+
+  @Override
+  public void onConnected(SessionKey session) {}
+
+  @Override
+  public void onDisconnected() {}
+
+  @Override
+  public void onExpired() {}
+
+  @Override
+  public void onAuthFailed() {}
+
+  @Override
+  public void onEvent(EventType type, String path) {}
+}
