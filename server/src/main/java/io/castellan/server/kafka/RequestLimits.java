@@ -48,7 +48,7 @@ public record RequestLimits(
   private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
 
   /** The part of the heap that one request's new partitions leave to everything else. */
-  private static final long RESERVED_BYTES = 160 << 20;
+  private static final long RESERVED_BYTES = 64 << 20;
 
   private static volatile @Nullable RequestLimits current;
 

@@ -81,6 +81,12 @@ class LargeMessagesTest {
   }
 
   @Test
+  void aSmallHeapAllowsAsManyNewPartitionsAsItCanHold() {
+    RequestLimits small = RequestLimits.of(name -> null, 128 * MIB);
+    assertEquals(8192, small.maxNewPartitions());
+  }
+
+  @Test
   void theErrorResponseCanBeEncodedInEveryVersionThatHasOne() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
