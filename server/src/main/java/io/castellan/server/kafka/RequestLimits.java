@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxChanges how many resources one request may create or alter in ZooKeeper
  * @param maxNewPartitions how many partitions one request may create
  * @param maxResponseBytes the size of a response, without records
- * @param maxHeldBytes the memory of all large requests in flight, and again that of all large
- *     responses that clients have not read
+ * @param maxHeldBytes the memory of all large requests in flight; separately, that of all large
+ *     responses that clients have not read, and that of group members' large metadata
  */
 public record RequestLimits(
     ReadLimits client,
@@ -31,7 +31,10 @@ public record RequestLimits(
   static final String ENTRIES = "castellan.request.max.entries";
   static final String FIELD_BYTES = "castellan.request.max.field.bytes";
   static final String RESPONSE_BYTES = "castellan.response.max.bytes";
-  static final String HELD_BYTES = "castellan.large.messages.max.bytes";
+
+  /** The system property for {@link #maxHeldBytes}. */
+  public static final String HELD_BYTES = "castellan.large.messages.max.bytes";
+
   private static final String CHANGES = "castellan.request.max.changes";
   private static final String NEW_PARTITIONS = "castellan.request.max.new.partitions";
 

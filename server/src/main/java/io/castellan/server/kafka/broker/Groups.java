@@ -9,11 +9,13 @@ import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.admin.InternalTopics;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.MemberMetadataBudget;
 import io.castellan.server.kafka.group.OffsetsTopic;
 import io.castellan.server.kafka.group.ZooKeeperOffsets;
 import io.castellan.server.kafka.group.assignor.RangeAssignor;
@@ -156,12 +158,15 @@ final class Groups {
     kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
     this.streamsGroups = new StreamsGroups(config.streamsGroups(), broker, cluster);
     kinds.put(GroupKind.STREAMS, streamsGroups.factory());
+    MemberMetadataBudget metadata = new MemberMetadataBudget(RequestLimits.get().maxHeldBytes());
     this.runtime =
         new ShardRuntime<>(
             OffsetsTopic.NAME,
             lanes,
             loader,
-            () -> new GroupShard(classics, offsets.retentionCheckMs(), kinds, counts, admission),
+            () ->
+                new GroupShard(
+                    classics, offsets.retentionCheckMs(), kinds, counts, admission, metadata),
             log,
             checkpoints,
             Objects.requireNonNull(Compression.ofId(offsets.compressionCodec())));

@@ -17,8 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClassicRequests {
   private final GroupTable groups;
   private final GroupEvents events;
+  private final MemberMetadataBudget.Account metadata;
 
-  ClassicRequests(GroupTable groups, GroupEvents events) {
+  ClassicRequests(GroupTable groups, GroupEvents events, MemberMetadataBudget.Account metadata) {
+    this.metadata = metadata;
     this.groups = groups;
     this.events = events;
   }
@@ -42,7 +44,13 @@ public final class ClassicRequests {
       leaveToClassic(entry, nowMs, out);
     }
     if (entry.group instanceof ClassicGroup group) {
-      group.join(request, answer, nowMs, out);
+      if (metadata.admit(group, request)) {
+        group.join(request, answer, nowMs, out);
+        metadata.update();
+      } else {
+        out.answer(
+            answer, JoinResult.refused(ErrorCode.COORDINATOR_NOT_AVAILABLE, request.memberId()));
+      }
     } else if (entry.group instanceof ConsumerGroup group) {
       group.classics().join(request, groups.classics().newMemberId(request), answer, nowMs, out);
     } else {
@@ -120,6 +128,7 @@ public final class ClassicRequests {
     GroupEntry entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       out.answer(answer, group.leave(memberId, instanceId, nowMs, out));
+      metadata.update();
       groups.arm(entry);
     } else if (entry != null && entry.group instanceof ConsumerGroup group) {
       group.classics().leave(memberId, instanceId, answer, nowMs, out);

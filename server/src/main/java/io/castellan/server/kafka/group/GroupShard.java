@@ -29,6 +29,7 @@ public final class GroupShard implements Shard {
   private final OffsetCommits commits;
   private final GroupDeletions deletions;
   private final ClassicRequests classic;
+  private final MemberMetadataBudget.Account metadata;
   private final GroupReplay replay;
   private final PendingOffsets pending = new PendingOffsets();
   private long nextRetentionCheckMs = Long.MAX_VALUE;
@@ -42,7 +43,13 @@ public final class GroupShard implements Shard {
       ClassicGroups classics,
       long retentionCheckMs,
       Map<GroupKind, ModernGroup.Factory> factories) {
-    this(classics, retentionCheckMs, factories, GroupEvents.IGNORED, () -> ErrorCode.NONE);
+    this(
+        classics,
+        retentionCheckMs,
+        factories,
+        GroupEvents.IGNORED,
+        () -> ErrorCode.NONE,
+        new MemberMetadataBudget(Long.MAX_VALUE));
   }
 
   /**
@@ -50,20 +57,23 @@ public final class GroupShard implements Shard {
    *
    * @param events told of what groups do
    * @param admission what the first member of a group is told whose coordinator assigns
+   * @param budget shared by all shards of the broker
    */
   public GroupShard(
       ClassicGroups classics,
       long retentionCheckMs,
       Map<GroupKind, ModernGroup.Factory> factories,
       GroupEvents events,
-      Supplier<ErrorCode> admission) {
+      Supplier<ErrorCode> admission,
+      MemberMetadataBudget budget) {
     this.retentionCheckMs = retentionCheckMs;
     this.admission = admission;
     GroupSettings settings = classics.settings();
     this.groups = new GroupTable(classics, factories);
     this.commits = new OffsetCommits(groups, settings, events);
     this.deletions = new GroupDeletions(groups, pending, settings, events);
-    this.classic = new ClassicRequests(groups, events);
+    this.metadata = budget.new Account(groups);
+    this.classic = new ClassicRequests(groups, events, metadata);
     this.replay = new GroupReplay(groups);
   }
 
@@ -251,6 +261,7 @@ public final class GroupShard implements Shard {
       entry.group.abandon(ErrorCode.NOT_COORDINATOR, nowMs, out);
     }
     groups.clear();
+    metadata.update();
     nextRetentionCheckMs = Long.MAX_VALUE;
   }
 
@@ -264,6 +275,7 @@ public final class GroupShard implements Shard {
   @Override
   public void onTime(long nowMs, Effects out) {
     groups.onTime(nowMs, out);
+    metadata.update();
     if (nextRetentionCheckMs <= nowMs) {
       nextRetentionCheckMs = nowMs + retentionCheckMs;
       deletions.checkRetention(nowMs, out);

@@ -74,17 +74,18 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
       return;
     }
     JoinRequest join = decode(context, request);
-    context.releaseFrame(); // a join may wait for minutes
     ShardRuntime.Task<GroupShard> task =
-        (shard, nowMs, out) ->
-            shard
-                .classic()
-                .join(
-                    request.groupId(),
-                    join,
-                    result -> answer.send(encode(result, version)),
-                    nowMs,
-                    out);
+        (shard, nowMs, out) -> {
+          context.releaseFrame(); // it counts while it is queued, but a join may wait for minutes
+          shard
+              .classic()
+              .join(
+                  request.groupId(),
+                  join,
+                  result -> answer.send(encode(result, version)),
+                  nowMs,
+                  out);
+        };
     Consumer<ErrorCode> refused =
         error -> answer.send(encode(JoinResult.refused(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {

@@ -65,12 +65,13 @@ public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGr
             request.protocolType(),
             request.protocolName(),
             assignments);
-    context.releaseFrame(); // a sync may wait for minutes
     ShardRuntime.Task<GroupShard> task =
-        (shard, nowMs, out) ->
-            shard
-                .classic()
-                .sync(request.groupId(), sync, result -> answer.send(encode(result)), nowMs, out);
+        (shard, nowMs, out) -> {
+          context.releaseFrame(); // it counts while it is queued, but a sync may wait for minutes
+          shard
+              .classic()
+              .sync(request.groupId(), sync, result -> answer.send(encode(result)), nowMs, out);
+        };
     Consumer<ErrorCode> refused =
         error -> answer.send(encode(SyncResult.refused(answerWhile(error))));
     if (assignments.isEmpty()) {

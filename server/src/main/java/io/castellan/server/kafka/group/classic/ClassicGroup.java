@@ -85,6 +85,21 @@ public final class ClassicGroup implements Group {
     joins.join(request, answer, nowMs, out);
   }
 
+  /** The size of the protocols that its members offer. */
+  public long metadataBytes() {
+    return group.members.metadataBytes();
+  }
+
+  /** By how much a join would raise {@link #metadataBytes}; a known member replaces its own. */
+  public long metadataGrowth(JoinRequest request) {
+    String instanceId = request.instanceId();
+    Member known =
+        instanceId == null
+            ? group.members.get(request.memberId())
+            : group.members.ofInstance(instanceId);
+    return request.metadataBytes() - (known == null ? 0 : Protocol.bytes(known.protocols));
+  }
+
   /** A member asks for its assignment; it is answered when the leader's is stored. */
   public void sync(SyncRequest request, Consumer<SyncResult> answer, long nowMs, Effects out) {
     syncs.sync(request, answer, nowMs, out);

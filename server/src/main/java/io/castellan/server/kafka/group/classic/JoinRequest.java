@@ -31,6 +31,11 @@ public record JoinRequest(
     boolean memberIdRequired,
     boolean canSkipAssignment) {
 
+  /** The size of its protocols, which the member keeps. */
+  public long metadataBytes() {
+    return Protocol.bytes(protocols);
+  }
+
   /**
    * An id for a member that has none; null for one whose own name is so long that the id could not
    * be stored.

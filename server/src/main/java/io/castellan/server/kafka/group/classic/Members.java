@@ -28,6 +28,7 @@ final class Members {
   private final Map<String, Integer> offers = new HashMap<>();
 
   private int joinedCount;
+  private long metadataBytes;
 
   @Nullable Member get(String memberId) {
     return byId.get(memberId);
@@ -40,6 +41,7 @@ final class Members {
 
   void add(Member member) {
     byId.put(member.id, member);
+    metadataBytes += Protocol.bytes(member.protocols);
     joinedCount += member.join == null ? 0 : 1;
     countOffers(member, 1);
     if (member.instanceId != null) {
@@ -49,6 +51,7 @@ final class Members {
 
   void remove(Member member) {
     if (byId.remove(member.id, member)) {
+      metadataBytes -= Protocol.bytes(member.protocols);
       joinedCount -= member.join == null ? 0 : 1;
       countOffers(member, -1);
     }
@@ -70,6 +73,7 @@ final class Members {
 
   /** A member offers protocols; when it joins again, most often the same. */
   void offer(Member member, List<Protocol> protocols) {
+    metadataBytes += Protocol.bytes(protocols) - Protocol.bytes(member.protocols);
     if (haveSameNames(member.protocols, protocols)) {
       member.protocols = protocols;
       return;
@@ -124,6 +128,11 @@ final class Members {
 
   int count() {
     return byId.size();
+  }
+
+  /** The size of the protocols of all members. */
+  long metadataBytes() {
+    return metadataBytes;
   }
 
   boolean isEmpty() {

@@ -1,0 +1,85 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.server.kafka.RequestLimits;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.JoinRequest;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the heap that members of classic groups hold with large JoinGroup metadata, over all
+ * shards of a broker. A member keeps its metadata until it leaves, also if the group is too large
+ * to be written to the log. Joins with metadata of a usual size are always admitted. Any thread.
+ */
+public final class MemberMetadataBudget {
+  private static final Logger log = LoggerFactory.getLogger(MemberMetadataBudget.class);
+
+  static final int LARGE_BYTES = 16 << 10;
+
+  private final long maxBytes;
+  private final AtomicLong usedBytes = new AtomicLong();
+
+  /** A budget of so many bytes. */
+  public MemberMetadataBudget(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * One shard's part of the budget. It is recomputed from the groups, so that no way of removing a
+   * member can leak it. Owned by the shard's lane.
+   */
+  final class Account {
+    private final GroupTable groups;
+    private final Set<String> largeGroups = new HashSet<>();
+    private long bytes;
+    private boolean rejecting;
+
+    Account(GroupTable groups) {
+      this.groups = groups;
+    }
+
+    /** Whether a join fits. One that does not enlarge its member's metadata always does. */
+    boolean admit(ClassicGroup group, JoinRequest request) {
+      if (request.metadataBytes() <= LARGE_BYTES) {
+        return true;
+      }
+      long growth = group.metadataGrowth(request);
+      if (growth > 0 && usedBytes.get() + growth > maxBytes) {
+        if (!rejecting) {
+          log.warn(
+              "Rejecting JoinGroup requests with large metadata, because group members already hold too much of it. Their clients will retry. Raise the broker's heap or -D{} group={} client={} requestBytes={} usedBytes={} maxBytes={}",
+              RequestLimits.HELD_BYTES,
+              group.id(),
+              request.clientId(),
+              request.metadataBytes(),
+              usedBytes.get(),
+              maxBytes);
+        }
+        rejecting = true;
+        return false;
+      }
+      rejecting &= growth <= 0;
+      largeGroups.add(group.id());
+      return true;
+    }
+
+    /** To be called after members may have come or gone. */
+    void update() {
+      if (largeGroups.isEmpty()) {
+        return;
+      }
+      largeGroups.removeIf(groupId -> bytesOf(groupId) <= LARGE_BYTES);
+      long now = largeGroups.stream().mapToLong(this::bytesOf).sum();
+      usedBytes.addAndGet(now - bytes);
+      bytes = now;
+    }
+
+    private long bytesOf(String groupId) {
+      GroupEntry entry = groups.get(groupId);
+      return entry != null && entry.group instanceof ClassicGroup group ? group.metadataBytes() : 0;
+    }
+  }
+}
