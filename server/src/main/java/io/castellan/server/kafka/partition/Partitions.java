@@ -227,8 +227,24 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     StorageLane owner = owner(decision.topicPartition());
-    owner.lane().executeUnlent(() -> outcome.complete(onDecision(owner, decision)));
+    owner.lane().executeUnlent(() -> applyAndRespond(owner, decision, outcome));
     return outcome;
+  }
+
+  /**
+   * If an earlier topic's log was set aside, the response waits until the checkpoints no longer
+   * have its offsets. After a kill, its log start offset would truncate the new topic.
+   */
+  private void applyAndRespond(
+      StorageLane owner, LeaderAndIsr decision, CompletableFuture<ErrorCode> outcome) {
+    StorageLane.Hosted before = owner.get(decision.topicPartition());
+    ErrorCode error = onDecision(owner, decision);
+    if (before == null || before.equals(owner.get(decision.topicPartition()))) {
+      outcome.complete(error);
+    } else {
+      Runnable respond = () -> outcome.complete(error);
+      checkpoints.renew(before.directory(), respond, respond);
+    }
   }
 
   /**

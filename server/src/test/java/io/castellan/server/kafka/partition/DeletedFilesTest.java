@@ -234,7 +234,10 @@ class DeletedFilesTest {
         RunningPartitions broker = start()) {
       assertEquals(ErrorCode.INCONSISTENT_TOPIC_ID, leadWithAnotherId(broker, false));
       lines.assertOne("ERROR", "another topic id", "partition=one-0");
+      Path checkpoint = root.resolve("replication-offset-checkpoint");
+      assertTrue(Files.readAllLines(checkpoint).contains("one 0 5"));
       assertEquals(ErrorCode.NONE, leadWithAnotherId(broker, true));
+      assertEquals(List.of("0", "1", "one 0 0"), Files.readAllLines(checkpoint));
       assertEquals(0, broker.append(ONE, "new").firstOffset());
       try (Stream<Path> files = Files.list(root)) {
         Path stray =
