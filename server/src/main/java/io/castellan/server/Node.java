@@ -99,7 +99,6 @@ public final class Node implements AutoCloseable {
     }
     if (broker != null) {
       fallbacks.addAll(broker.logs().dirs());
-      Compression.setLibraryLoader(Node::loadLibrary);
     }
     Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
     NativeLibraries.fallBackTo(fallbacks);
@@ -139,6 +138,7 @@ public final class Node implements AutoCloseable {
         "broker starting logDirs={} listeners={}",
         config.logs().dirs(),
         config.listeners().listeners());
+    Compression.setLibraryLoader(Node::loadLibrary);
     if (besideMember) {
       BrokerConfig patient = config.waitingForZooKeeper();
       BrokerBesideMember broker =

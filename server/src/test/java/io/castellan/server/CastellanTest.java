@@ -3,7 +3,7 @@ package io.castellan.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.record.Compression;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,7 +28,7 @@ class CastellanTest {
   void anErrorWhileStartingEndsTheWholeProcessWithOneLine() throws Exception {
     int port = Ports.free();
     Path output = directory.resolve("output");
-    Process castellan = start(port, "", classPathWithout(ApiKey.class), output);
+    Process castellan = start(port, "", classPathWithout(Compression.class), output);
     try {
       assertTrue(
           castellan.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS),
@@ -42,7 +42,7 @@ class CastellanTest {
               .get(0)
               .endsWith(
                   "could not start: java.lang.NoClassDefFoundError: "
-                      + ApiKey.class.getName().replace('.', '/')),
+                      + Compression.class.getName().replace('.', '/')),
           complaints::toString);
     } finally {
       castellan.destroyForcibly().waitFor();
