@@ -243,8 +243,7 @@ class BrokerConfigTest {
     assertEquals(ClientCertificates.NONE, asked(config, "SASL_SSL"));
     assertEquals(
         List.of(
-            "no effect: ssl.client.auth for SASL_SSL (who logs in by SASL is asked for a"
-                + " certificate only by listener.name.<listener>.ssl.client.auth)"),
+            "no effect: ssl.client.auth for SASL_SSL (SASL_SSL listeners request client certificates only with listener.name.<listener>.ssl.client.auth)"),
         config.report().withoutEffectLines());
 
     settings[4] = "listener.name.sasl_ssl.ssl.client.auth";
@@ -296,8 +295,7 @@ class BrokerConfigTest {
         Objects.requireNonNull(config.listeners().security("SASL_PLAINTEXT").sasl()).jaas());
     assertEquals(
         List.of(
-            "no effect: listener.name.sasl_plaintext.sasl.jaas.config, sasl.jaas.config (a login is"
-                + " that of one mechanism, as"
+            "no effect: listener.name.sasl_plaintext.sasl.jaas.config, sasl.jaas.config (it must be set per mechanism, as"
                 + " listener.name.<listener>.<mechanism>.sasl.jaas.config)"),
         config.report().withoutEffectLines());
   }
@@ -362,8 +360,7 @@ class BrokerConfigTest {
     assertEquals(Map.of("PLAINTEXT", 9), config.sockets().connectionRateByListener());
     assertEquals(
         List.of(
-            "no effect: listener.name.plaintext.log.retention.hours (it is a setting of the whole"
-                + " broker, not of single listeners)"),
+            "no effect: listener.name.plaintext.log.retention.hours (it applies to the whole broker and cannot be set per listener)"),
         config.report().withoutEffectLines());
   }
 
