@@ -69,6 +69,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -158,7 +159,8 @@ final class Groups {
     kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
     this.streamsGroups = new StreamsGroups(config.streamsGroups(), broker, cluster);
     kinds.put(GroupKind.STREAMS, streamsGroups.factory());
-    MemberMetadataBudget metadata = new MemberMetadataBudget(RequestLimits.get().maxHeldBytes());
+    MemberMetadataBudget metadata =
+        new MemberMetadataBudget(RequestLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
     this.runtime =
         new ShardRuntime<>(
             OffsetsTopic.NAME,

@@ -49,7 +49,7 @@ public final class GroupShard implements Shard {
         factories,
         GroupEvents.IGNORED,
         () -> ErrorCode.NONE,
-        new MemberMetadataBudget(Long.MAX_VALUE));
+        new MemberMetadataBudget(Long.MAX_VALUE, bytes -> 0));
   }
 
   /**

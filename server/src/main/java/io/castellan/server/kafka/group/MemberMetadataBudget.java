@@ -5,7 +5,7 @@ import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.JoinRequest;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,10 +20,14 @@ public final class MemberMetadataBudget {
   static final int LARGE_BYTES = 16 << 10;
 
   private final long maxBytes;
-  private final AtomicLong usedBytes = new AtomicLong();
+  private final LongUnaryOperator addAndGet;
 
-  /** A budget of so many bytes. */
-  public MemberMetadataBudget(long maxBytes) {
+  /**
+   * @param addAndGet adds to the bytes in use and returns their sum; called on the lanes of all
+   *     shards
+   */
+  public MemberMetadataBudget(long maxBytes, LongUnaryOperator addAndGet) {
+    this.addAndGet = addAndGet;
     this.maxBytes = maxBytes;
   }
 
@@ -47,7 +51,8 @@ public final class MemberMetadataBudget {
         return true;
       }
       long growth = group.metadataGrowth(request);
-      if (growth > 0 && usedBytes.get() + growth > maxBytes) {
+      long usedBytes = addAndGet.applyAsLong(0);
+      if (growth > 0 && usedBytes + growth > maxBytes) {
         if (!rejecting) {
           log.warn(
               "Rejecting JoinGroup requests with large metadata, because group members already hold too much of it. Their clients will retry. Raise the broker's heap or -D{} group={} client={} requestBytes={} usedBytes={} maxBytes={}",
@@ -55,7 +60,7 @@ public final class MemberMetadataBudget {
               group.id(),
               request.clientId(),
               request.metadataBytes(),
-              usedBytes.get(),
+              usedBytes,
               maxBytes);
         }
         rejecting = true;
@@ -73,7 +78,7 @@ public final class MemberMetadataBudget {
       }
       largeGroups.removeIf(groupId -> bytesOf(groupId) <= LARGE_BYTES);
       long now = largeGroups.stream().mapToLong(this::bytesOf).sum();
-      usedBytes.addAndGet(now - bytes);
+      long unused = addAndGet.applyAsLong(now - bytes);
       bytes = now;
     }
 

@@ -14,6 +14,7 @@ import io.castellan.server.kafka.shard.PendingRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +23,8 @@ class MemberMetadataBudgetTest {
   private static final GroupSettings SETTINGS = new GroupSettings(10, 60_000, 0, 5, 8, 60_000);
   private static final int SESSION_MS = 100;
 
-  private final MemberMetadataBudget budget = new MemberMetadataBudget(100_000);
+  private final MemberMetadataBudget budget =
+      new MemberMetadataBudget(100_000, new AtomicLong()::addAndGet);
   private final GroupShard first = shard();
   private final GroupShard second = shard();
   private String holder = "";
