@@ -14,6 +14,11 @@ public interface Framing {
    */
   int nextChunkBytes(ByteBuf input);
 
+  /** Whether the next chunk of this input completes a request that is large enough to be slow. */
+  default boolean completesLargeRequest(ByteBuf input) {
+    return false;
+  }
+
   /** How many bytes of a request that is not complete yet have been dispatched; 0 if unknown. */
   default long incompleteBytes() {
     return 0;

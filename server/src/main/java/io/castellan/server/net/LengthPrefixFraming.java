@@ -4,6 +4,9 @@ import io.netty.buffer.ByteBuf;
 
 /** Finds the ends of length-prefixed frames in a stream, without copying or keeping any bytes. */
 final class LengthPrefixFraming implements Framing {
+  /** A request of this size does not fit into one read, so its length is known before its end. */
+  static final int LARGE_BYTES = 64 * 1024;
+
   private final int requestsPerChunk;
 
   /** How many bytes of the current length prefix have passed, and their value so far. */
@@ -46,6 +49,11 @@ final class LengthPrefixFraming implements Framing {
       }
     }
     return position - input.readerIndex();
+  }
+
+  @Override
+  public boolean completesLargeRequest(ByteBuf input) {
+    return bodyBytesSeen + bodyBytesLeft >= LARGE_BYTES && bodyBytesLeft <= input.readableBytes();
   }
 
   @Override

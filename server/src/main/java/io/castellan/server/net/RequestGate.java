@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Fairness.</b> A turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link #MAX_TURN_NANOS}.
  * The next one comes after the event loop has polled its other sockets. Every turn ends with {@code
- * channelReadComplete}, so handlers batch per turn.
+ * channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer} spaces out slow requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link InputEvent}.
  */
@@ -65,6 +65,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   private boolean dispatching;
   private boolean turnOver;
   private boolean turnScheduled;
+  private long turnDelayNanos;
 
   private boolean inputClosed;
   private boolean drained;
@@ -211,6 +212,13 @@ public final class RequestGate extends ChannelDuplexHandler {
   /** Returns whether all of the input was passed on; if not, the caller still owns it. */
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
     while (!paused && !turnOver && !closing) {
+      LargeRequestPacer pacer =
+          framing.completesLargeRequest(input) ? LargeRequestPacer.of(ctx.executor()) : null;
+      turnDelayNanos = pacer == null ? 0 : pacer.waitNanos();
+      if (turnDelayNanos > 0) {
+        return false;
+      }
+      long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
       int bytes = framing.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
       // A request that arrives alone, the common case, costs no look at the clock.
@@ -222,6 +230,9 @@ public final class RequestGate extends ChannelDuplexHandler {
       dispatching = true;
       ctx.fireChannelRead(last ? input : input.readRetainedSlice(bytes));
       dispatching = false;
+      if (pacer != null) {
+        pacer.onHandled(largeStartNanos);
+      }
       turnOver =
           ++turnChunks >= MAX_TURN_CHUNKS
               || (timed && ctx.executor().ticker().nanoTime() - turnStartNanos >= MAX_TURN_NANOS);
@@ -255,7 +266,7 @@ public final class RequestGate extends ChannelDuplexHandler {
     if (hasWork && !closing && !turnScheduled && ctx != null) {
       turnScheduled = true;
       // Unlike execute(), this lets the loop poll its sockets before the task runs.
-      Future<?> unused = ctx.executor().schedule(() -> takeTurn(ctx), 0, TimeUnit.NANOSECONDS);
+      Future<?> unused = ctx.executor().schedule(() -> takeTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
     }
   }
 

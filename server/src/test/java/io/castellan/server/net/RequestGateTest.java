@@ -18,6 +18,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -214,6 +215,38 @@ class RequestGateTest {
       sendingAllButOneByte();
     }
     assertEquals(List.of(true, false, true, true), openConnections());
+  }
+
+  @Test
+  void afterASlowLargeRequestTheNextLargeOneWaitsButSmallOnesDoNot() {
+    Connection connection = new Connection(10);
+    List<Integer> chunkBytes = new ArrayList<>();
+    connection
+        .channel
+        .pipeline()
+        .replace(
+            connection,
+            "slow decoder",
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext ctx, Object chunk) {
+                chunkBytes.add(((ByteBuf) chunk).readableBytes());
+                if (chunkBytes.size() == 2) {
+                  time.advance(LargeRequestPacer.SLOW_NANOS, TimeUnit.NANOSECONDS);
+                }
+                ReferenceCountUtil.release(chunk);
+              }
+            });
+    int large = LengthPrefixFraming.LARGE_BYTES;
+    for (int i = 0; i < 2; i++) {
+      connection.channel.writeInbound(Unpooled.buffer().writeInt(large));
+      connection.channel.writeInbound(Unpooled.buffer().writeZero(large));
+      connection.receive(1);
+    }
+    assertEquals(List.of(4, large, 8, 4), chunkBytes);
+
+    connection.pass(TimeUnit.NANOSECONDS.toMillis(LargeRequestPacer.PAUSE_NANOS));
+    assertEquals(List.of(4, large, 8, 4, large, 8), chunkBytes);
   }
 
   private Connection sendingAllButOneByte() {
