@@ -427,6 +427,8 @@
               <castellan.fork>${surefire.forkNumber}</castellan.fork>
               <!-- Of brokers inside the tests' process, so that their loops race on small machines too. -->
               <castellan.network.threads>2</castellan.network.threads>
+              <!-- Tests share a JVM, so one test's log lines must not suppress those that the next one checks. -->
+              <castellan.log.burst>0</castellan.log.burst>
             </systemPropertyVariables>
             <argLine>${surefire.argLine}</argLine>
             <trimStackTrace>false</trimStackTrace>

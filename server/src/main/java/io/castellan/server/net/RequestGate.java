@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Fairness.</b> A turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link #MAX_TURN_NANOS}.
  * The next one comes after the event loop has polled its other sockets. Every turn ends with {@code
- * channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer} spaces out slow requests.
+ * channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer} spaces out slow
+ * requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link InputEvent}.
  */
@@ -266,7 +267,8 @@ public final class RequestGate extends ChannelDuplexHandler {
     if (hasWork && !closing && !turnScheduled && ctx != null) {
       turnScheduled = true;
       // Unlike execute(), this lets the loop poll its sockets before the task runs.
-      Future<?> unused = ctx.executor().schedule(() -> takeTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
+      Future<?> unused =
+          ctx.executor().schedule(() -> takeTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
     }
   }
 

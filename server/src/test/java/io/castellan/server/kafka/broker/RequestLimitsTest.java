@@ -100,6 +100,8 @@ class RequestLimitsTest {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
+                "-Dcastellan.log.burst=0", // one test's flood must not suppress the next test's
+                                           // line
                 "-Dcastellan.request.max.entries=" + MAX_ENTRIES));
     if (!FULL) {
       command.addAll(
