@@ -100,8 +100,8 @@ class RequestLimitsTest {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
-                "-Dcastellan.log.burst=0", // one test's flood must not suppress the next test's
-                                           // line
+                // One test's flood must not suppress the line that the next test looks for.
+                "-Dcastellan.log.burst=0",
                 "-Dcastellan.request.max.entries=" + MAX_ENTRIES));
     if (!FULL) {
       command.addAll(
