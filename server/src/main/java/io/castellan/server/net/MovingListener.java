@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * A port between ZooKeeper servers. It listens at several places, and at others when it is told so;
- * open connections stay. Told by one thread at a time, which waits for names and ports, and so is
- * no event loop; closed by any.
+ * A port between ZooKeeper servers. It binds several addresses and can move to others while open
+ * connections stay. One thread at a time moves it, never an event loop, because that waits for DNS
+ * and for the bind. Any thread may close it.
  */
 public final class MovingListener implements AutoCloseable {
   private final Transport transport;

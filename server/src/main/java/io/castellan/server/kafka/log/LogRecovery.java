@@ -307,7 +307,7 @@ public final class LogRecovery {
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       if (!loadIndexes(i)) {
-        LOG.warn("index missing or damaged, making it anew segment={}", segment.path());
+        LOG.warn("index missing or damaged, rebuilding it segment={}", segment.path());
         long end = recover(i, i + 1);
         if (i == segments.size() - 1) {
           return end;
@@ -328,7 +328,7 @@ public final class LogRecovery {
       return recover(segments.size() - 1);
     }
     if (cursor.end() == active.sizeInBytes() && !active.indexes().endBefore(end)) {
-      LOG.warn("index missing or damaged, making it anew segment={}", active.path());
+      LOG.warn("index missing or damaged, rebuilding it segment={}", active.path());
       return recover(segments.size() - 1);
     }
     // Left cleanly, and yet torn: whoever wrote that file did not end it.
@@ -343,7 +343,7 @@ public final class LogRecovery {
     }
     for (int i = 0; i < first; i++) {
       if (!loadIndexes(i)) {
-        LOG.warn("index missing or damaged, making it anew segment={}", segments.get(i).path());
+        LOG.warn("index missing or damaged, rebuilding it segment={}", segments.get(i).path());
         recover(i, i + 1);
       }
     }

@@ -16,8 +16,8 @@ import org.slf4j.event.Level;
  *
  * <p>A deleted active segment that is still open is copied back, because producers may have been
  * acknowledged since it was deleted. Any other deleted segment is dropped, which frees the disk
- * space as whoever deleted it intended. Offsets are never reused: the log keeps its end, and
- * consumers skip the gap as they skip one left by compaction.
+ * space as the operator intended. Offsets are never reused: the log keeps its end, and consumers
+ * skip the gap as they skip one left by compaction.
  */
 final class LogRepair {
   private static final Logger log = LoggerFactory.getLogger(LogRepair.class);

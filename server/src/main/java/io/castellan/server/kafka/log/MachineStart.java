@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>Linux gives each start of a machine an id, and a file in every log directory keeps the one of
  * the last broker's until that has closed its logs. Where there is no such id, each process makes
  * one up, so that every unclean stop counts as a power loss. Other reasons why records may be
- * lacking are told by a text in its place that is no id.
+ * missing are recorded as a text in place of the id.
  */
 public final class MachineStart {
   private static final Logger log = LoggerFactory.getLogger(MachineStart.class);

@@ -129,7 +129,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     lanes.start();
   }
 
-  /** After a power loss the controller is told about the whole directory; here, about one log. */
+  /** Reports lost records of one log. A power loss is reported for the whole directory. */
   private static void checkEnd(Partition partition, LogDirectory directory) {
     PartitionLog opened = partition.log();
     if (opened.logEndOffset() < opened.checkpointedHighWatermark()) {
