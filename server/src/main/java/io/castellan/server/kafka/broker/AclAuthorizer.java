@@ -32,7 +32,10 @@ final class AclAuthorizer implements Authorizer {
     this.settings = settings;
   }
 
-  /** From now on, go by these; before, which is before anybody can ask, there are none. */
+  /**
+   * Sets the source of the ACLs. The table is empty until then, but no request is served before
+   * this is called.
+   */
   void follow(Supplier<AclTable> table) {
     rules = table;
   }

@@ -45,23 +45,25 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The coordinators of groups, of transactions and of share groups' state, put together. */
+/** Creates and wires the broker's group, transaction and share coordinators. */
 final class Coordinators implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Coordinators.class);
 
-  /** The last version of Produce that names topics (KIP-516). */
+  /** The last Produce version that identifies topics by name (KIP-516). */
   private static final int LAST_PRODUCE_BY_NAME = 12;
 
-  /** How long the records of transactions wait for replicas: the default of request.timeout.ms. */
+  /** How long transaction records wait for replication: the default of request.timeout.ms. */
   private static final int TXN_TIMEOUT_MS = 30_000;
 
   private static final int CONNECT_TIMEOUT_MS = 10_000;
   private static final int MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
-  /** Where the checkpoints of groups are kept; derived, it may be deleted. */
+  /** File for the group coordinator's checkpoints. It holds derived state and can be deleted. */
   private static final String GROUPS_FILE = ".castellan_coordinators";
 
-  /** Where the checkpoints of transactions are kept; derived, it may be deleted. */
+  /**
+   * File for the transaction coordinator's checkpoints. It holds derived state and can be deleted.
+   */
   private static final String TRANSACTIONS_FILE = ".castellan_transactions";
 
   private final ClusterMember member;
@@ -81,12 +83,14 @@ final class Coordinators implements AutoCloseable {
   private final GroupOffer offer;
 
   /**
-   * @param settings the broker's as they are now
-   * @param lanes that the shards are spread over; closed after this
-   * @param loader reads logs while clients wait; closed after this
-   * @param upkeep writes checkpoints and shortens logs; closed after this
-   * @param shareLanes for the leaders of share groups' partitions: not started, closed with this
-   * @param directory where the checkpoints are kept
+   * Creates the coordinators.
+   *
+   * @param settings supplies the current broker config
+   * @param lanes the lanes that run the shards; must be closed after this object
+   * @param loader loads coordinator partitions while clients wait; must be closed after this object
+   * @param upkeep writes checkpoints and prunes logs; must be closed after this object
+   * @param shareLanes the lanes for share partitions, not yet started; closed with this object
+   * @param directory the directory for the checkpoint files
    */
   Coordinators(
       BrokerConfig config,
@@ -168,18 +172,19 @@ final class Coordinators implements AutoCloseable {
   }
 
   /**
-   * Serve the requests of groups, of producers, and of coordinators elsewhere.
+   * Registers the handlers for groups, producers and requests from other brokers' coordinators.
    *
-   * @param verifies whether transactional batches are taken only after a look at their transaction
+   * @param verifies whether transactional batches are verified against their transaction before
+   *     they are appended
    */
   void serve(ApiTable table, ProducerIds ids, BooleanSupplier verifies, Traffic traffic) {
     ImageLookup cluster = new ImageLookup(member::image);
     TxnMembership membership =
         new CoordinatorQuestions(
             transactions.shards(), member::image, member::brokerId, questionPeers, questionTimes);
-    // Producers of 4.1 and later take it that topics have ids where versions behind the last one
-    // that names topics are served, and write to the id zero where there are none: those of an old
-    // cluster, or where a broker before 2.8 has joined since and says nothing of ids.
+    // Producers from 4.1 on assume that topics have IDs if the broker supports Produce versions
+    // that use topic IDs, and send the zero ID for a topic without one. Topics lack IDs in an old
+    // cluster, or when a broker older than 2.8 has joined and omits them from its metadata.
     table.serve(
         new ProduceHandler(
             partitions,
@@ -199,11 +204,13 @@ final class Coordinators implements AutoCloseable {
   private void offerGroups(ApiTable table) {
     String protocol = member.settings().config().controller().interBrokerVersion();
     if (!member.givesTopicIds()) {
-      offer.withhold(table, "topics have no ids, as in clusters before 2.8");
+      offer.withhold(table, "topics have no IDs, as in clusters older than Kafka 2.8");
     } else if (!InterBrokerVersion.of(protocol).isAtLeast(GroupOffer.SINCE)) {
       offer.withhold(
           table,
-          "inter.broker.protocol.version: " + protocol + " (expected: 3.4 or later, or none)");
+          "inter.broker.protocol.version is "
+              + protocol
+              + "; set it to 3.4 or later, or remove it");
     } else {
       offer.begin();
     }
@@ -212,18 +219,18 @@ final class Coordinators implements AutoCloseable {
   private static void withholdTopicIds(ApiTable table) {
     if (table.withholdAbove(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
       log.warn(
-          "a producer knows no id of a topic, as brokers before 2.8 give none: Produce is offered"
-              + " up to version {} from now on",
+          "A producer sent a Produce request without a topic ID, because brokers older than Kafka"
+              + " 2.8 provide none. Limiting Produce to version {} from now on",
           LAST_PRODUCE_BY_NAME);
     }
   }
 
-  /** How groups stand. */
+  /** Returns the source of consumer group state and lag reports. */
   GroupReport.Source groupReports() {
     return survey;
   }
 
-  /** What JMX clients are told of them. */
+  /** Returns the coordinator metrics that are exposed over JMX. */
   CoordinatorView view() {
     return new CoordinatorView(
         survey,
@@ -234,14 +241,14 @@ final class Coordinators implements AutoCloseable {
         questionTimes::failures);
   }
 
-  /** How many records they have passed over since the start. */
+  /** Returns the number of unreadable records that the coordinators have skipped since startup. */
   long unreadableRecords() {
     return groups.runtime().unreadableCount()
         + transactions.runtime().unreadableCount()
         + shares.runtime().unreadableCount();
   }
 
-  /** The cluster has changed. */
+  /** Applies a cluster metadata change to the coordinators. */
   void onImage(ClusterImage before, ClusterImage after) {
     groups.onImage(before, after);
     if (!before.brokers().keySet().equals(after.brokers().keySet())) {
@@ -257,7 +264,10 @@ final class Coordinators implements AutoCloseable {
     }
   }
 
-  /** The host that the controller is to talk to, so that coordinators follow their partitions. */
+  /**
+   * Wraps the partition host so that coordinators load and unload shards when leadership of their
+   * partitions changes.
+   */
   PartitionHost following(PartitionHost host, int brokerId) {
     return new ShardLeadership(
         host,
@@ -271,7 +281,10 @@ final class Coordinators implements AutoCloseable {
             shares.runtime()));
   }
 
-  /** Ends long reads of checkpoints; their lane closes them as its last work. */
+  /**
+   * Aborts running checkpoint reads. The maintenance lane closes the checkpoint files as its last
+   * task.
+   */
   @Override
   public void close() {
     shares.close();

@@ -34,12 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the broker's listeners, and its connections to other brokers, are secured: as its file says,
- * and above it what ZooKeeper keeps for this broker, which is where stock has operators put their
- * passwords and change key stores (KIP-226).
+ * Holds the current TLS and SASL configuration of the broker's listeners and inter-broker
+ * connections. Per-broker dynamic config in ZooKeeper overrides server.properties; as in Apache
+ * Kafka, operators store passwords and change key stores there (KIP-226).
  *
- * <p>Written by the thread that starts the broker, then by one lane that may wait for disks; read
- * by the event loops.
+ * <p>Written by the startup thread, then by one lane that may block on disk I/O. Read by the event
+ * loops.
  */
 final class CurrentSecurity {
   private static final Logger log = LoggerFactory.getLogger(CurrentSecurity.class);
@@ -54,9 +54,10 @@ final class CurrentSecurity {
   private boolean complete;
 
   /**
-   * As far as the file alone says it.
+   * Configures security from server.properties alone.
    *
-   * @throws ConfigException in one line that names the key, unless the rest may be in ZooKeeper
+   * @throws ConfigException if the config is invalid, unless the missing values may be in
+   *     ZooKeeper; the message names the key
    */
   CurrentSecurity(BrokerConfig config, Guards guards, Codecs codecs) throws IOException {
     this.file = config.settings();
@@ -85,8 +86,8 @@ final class CurrentSecurity {
   }
 
   /**
-   * What ZooKeeper keeps for this broker, by now with no password encrypted by the secret of
-   * before.
+   * Reads this broker's dynamic config from ZooKeeper, re-encrypting any password that still uses
+   * the old encoder secret.
    */
   CompletableFuture<Map<String, String>> stored(ClusterMember member) {
     CompletableFuture<Map<String, String>> found = new CompletableFuture<>();
@@ -99,11 +100,13 @@ final class CurrentSecurity {
               Map<String, String> renewed = passwords.renewed(stored.settings());
               if (error != ErrorCode.NONE) {
                 found.completeExceptionally(
-                    new IOException("zookeeper: /config/" + entity + " not read (" + error + ")"));
+                    new IOException(
+                        "Failed to read /config/" + entity + " from ZooKeeper (" + error + ")"));
               } else if (renewed.equals(stored.settings())) {
                 found.complete(renewed);
               } else {
-                // Whoever has overtaken us has encrypted what he wrote by the new secret.
+                // If a concurrent write wins, that writer has already encrypted its values with the
+                // new secret.
                 member
                     .entityAdmin()
                     .replace(
@@ -118,10 +121,10 @@ final class CurrentSecurity {
   }
 
   /**
-   * Before the first connection: this is what ZooKeeper keeps for this broker.
+   * Applies this broker's dynamic config at startup, before the first connection is accepted.
    *
-   * @return the listeners that it is to have
-   * @throws ConfigException in one line that names the key
+   * @return the listeners that the broker should open
+   * @throws ConfigException if the config is invalid; the message names the key
    */
   ListenerSettings begin(Map<String, String> stored) throws IOException {
     Map<String, String> own = readable(stored);
@@ -129,10 +132,11 @@ final class CurrentSecurity {
     try {
       now = DynamicListeners.of(file, own);
     } catch (ConfigException e) {
-      // Else it is not the addresses' fault.
+      // If this throws too, the addresses were not the cause and startup fails.
       now = DynamicListeners.of(file, DynamicListeners.withoutAddresses(own));
       log.error(
-          "listeners in ZooKeeper not usable, as in server.properties: {}",
+          "Ignoring invalid listener addresses in ZooKeeper and using those in server.properties:"
+              + " {}",
           BrokerLayers.told(e, file, List.of(own)));
     }
     boolean secured = complete && now.security().equals(settings.security());
@@ -145,12 +149,11 @@ final class CurrentSecurity {
   }
 
   /**
-   * The same has changed. What may change at once was checked before it was written; of two changes
-   * that follow each other quickly only the sum may be seen here, which is taken up as far as it
-   * can be.
+   * Applies a change to this broker's dynamic config. Each change was validated before it was
+   * written, but two quick changes may arrive here as one, which is applied as far as possible.
    *
-   * @return the listeners that the broker is to have; null where that cannot be used, which is in
-   *     the log, and changes nothing
+   * @return the listeners that the broker should have, or null if the config is invalid, in which
+   *     case the error is logged and nothing changes
    */
   @Nullable ListenerSettings update(Map<String, String> stored) {
     Map<String, String> own = readable(stored);
@@ -168,7 +171,7 @@ final class CurrentSecurity {
       return now;
     } catch (ConfigException | IOException e) {
       log.error(
-          "settings of listeners not usable, those of before stay: {}",
+          "Invalid dynamic listener config; keeping the previous config: {}",
           BrokerLayers.told(e, file, List.of(own)));
       return null;
     }
@@ -182,19 +185,22 @@ final class CurrentSecurity {
       if (ofLinks.containsKey(name)) {
         ofLinks.put(name, Guards.ofLinks(now, name, codecs));
       }
-      log.info("tls taken up listener={} keys={}", name, tls.keys());
+      log.info("Reloaded TLS config listener={} keystore={}", name, tls.keys());
     }
     if (!Objects.equals(now.security(name).sasl(), settings.security(name).sasl())) {
-      log.warn("sasl of a listener has changed, from the next start on listener={}", name);
+      log.warn(
+          "The SASL config of a listener changed; restart the broker to apply it listener={}",
+          name);
     }
   }
 
   /**
-   * Whether these listeners could be secured. From any thread that may wait for files.
+   * Checks that the security config of the listeners is usable. Callable from any thread that may
+   * block on file I/O.
    *
-   * @param open those that are there already, of which only the key stores can change
-   * @throws ConfigException in one line that names the key
-   * @throws IOException when a file cannot be read, or a login fails
+   * @param open the listeners that are already open, for which only the key stores can change
+   * @throws ConfigException if the config is invalid; the message names the key
+   * @throws IOException if a file cannot be read or a login fails
    */
   void tryOut(ListenerSettings listeners, Set<String> open) throws IOException {
     for (Map.Entry<String, ListenerSecurity> listener : listeners.security().entrySet()) {
@@ -219,15 +225,22 @@ final class CurrentSecurity {
   private Map<String, String> readable(Map<String, String> stored) {
     return passwords.decode(
         DynamicListeners.concerning(stored),
-        name -> log.error("{}: cannot be decrypted by password.encoder.secret, ignored", name));
+        name ->
+            log.error(
+                "Ignoring dynamic broker config {}: it cannot be decrypted with"
+                    + " password.encoder.secret",
+                name));
   }
 
-  /** What a listener asks of a client that has just come. */
+  /** Returns the TLS and SASL requirements for new connections to a listener. */
   ListenerGuard guard(String listener) {
     return Objects.requireNonNull(ofListeners.get(listener), listener);
   }
 
-  /** How to come to the listeners of other brokers that have the name of one of ours. */
+  /**
+   * Returns the security for outgoing connections to the listener of the same name on other
+   * brokers.
+   */
   ChannelSecurity links(String listener) {
     return new ChannelSecurity() {
       @Override

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's settings as the cluster changes them while it runs (KIP-226): the defaults of topics
- * and the limits of connections follow. Written by the controller lane, read by any thread.
+ * Tracks dynamic broker config (KIP-226) and applies changes to topic defaults and connection
+ * limits. Written by the controller lane, read by any thread.
  */
 final class DynamicSettings {
   private static final Logger log = LoggerFactory.getLogger(DynamicSettings.class);
@@ -38,15 +38,15 @@ final class DynamicSettings {
     this.effective = file;
   }
 
-  /** What counts now. */
+  /** Returns the config that is currently in effect. */
   Settings effective() {
     return effective;
   }
 
   /**
-   * Tell somebody what counts, now and whenever it has changed.
+   * Passes the effective config to a subscriber, immediately and after every change.
    *
-   * @param follower on the controller lane, which must not wait
+   * @param follower called on the controller lane; must not block
    */
   void follow(Consumer<Settings> follower) {
     followers.add(follower);
@@ -54,10 +54,11 @@ final class DynamicSettings {
   }
 
   /**
-   * Read them before this broker has joined and can follow them: its logs are opened by them.
+   * Reads the dynamic config before the broker joins the cluster, because opening the logs depends
+   * on it. Invalid values are logged later, when the first cluster image arrives.
    *
-   * @return completes when they are known; what cannot be used is told of when the image comes.
-   *     Fails if a setting of logs stands elsewhere and cannot be had
+   * @return a future that completes when the config is loaded, and fails if a log config refers to
+   *     a config provider value that cannot be resolved
    */
   CompletableFuture<Void> begin(EntityAdmin stored) {
     CompletableFuture<Void> known = new CompletableFuture<>();
@@ -72,7 +73,8 @@ final class DynamicSettings {
                     known.complete(null);
                   } catch (ConfigException e) {
                     known.completeExceptionally(
-                        new ConfigException("set for brokers in ZooKeeper: " + e.getMessage()));
+                        new ConfigException(
+                            "Invalid dynamic broker config in ZooKeeper: " + e.getMessage()));
                   }
                 }));
     return known;
@@ -82,10 +84,14 @@ final class DynamicSettings {
     checkFetched(forAll, own);
     try {
       Settings read = usable(forAll, own, problem -> {});
-      LogSettings.of(read); // asked for at once, by who cannot refuse either
+      // validated here because the log layer reads it next and cannot reject it
+      LogSettings.of(read);
       effective = read;
     } catch (ConfigException e) {
-      log.debug("as in the file, until the image comes: {}", e.getMessage());
+      log.debug(
+          "Using server.properties until the first cluster image arrives, because the dynamic"
+              + " broker config is invalid: {}",
+          e.getMessage());
     }
   }
 
@@ -97,11 +103,11 @@ final class DynamicSettings {
   private Settings usable(
       Map<String, String> forAll, Map<String, String> own, Consumer<String> onProblem) {
     Settings usable = BrokerLayers.usable(file, forAll, own, onProblem).effective();
-    CleanerSettings.of(usable); // looked at here, since those who follow cannot refuse
+    CleanerSettings.of(usable); // validated here because subscribers cannot reject it
     return usable;
   }
 
-  /** The image has changed: take up what concerns this broker. */
+  /** Applies the dynamic config changes in a new cluster image that affect this broker. */
   void onImage(
       ClusterImage before, ClusterImage after, Listeners listeners, PartitionHost partitions) {
     Map<String, String> forAll = after.brokerConfig(BrokerLayers.DEFAULT_NAME);
@@ -118,7 +124,7 @@ final class DynamicSettings {
       effective = changed;
     } catch (ConfigException e) {
       log.error(
-          "broker settings not usable, those of before stay: {}",
+          "Invalid dynamic broker config; keeping the previous config: {}",
           BrokerLayers.told(e, file, List.of(forAll, own)));
       return;
     }
@@ -127,10 +133,13 @@ final class DynamicSettings {
         .keySet()
         .forEach(topic -> partitions.updateTopicConfig(topic, after.topicConfig(topic)));
     followers.forEach(follower -> follower.accept(effective));
-    log.info("broker settings taken up default={} own={}", forAll.keySet(), own.keySet());
+    log.info(
+        "Applied dynamic broker config clusterDefaults={} perBroker={}",
+        forAll.keySet(),
+        own.keySet());
   }
 
-  /** Logs each key once for as long as it stays set. */
+  /** Warns about configs that have no effect, once per key for as long as the key stays set. */
   private void logKeysWithoutEffect(Map<String, String> forAll, Map<String, String> own) {
     Set<String> names = new TreeSet<>(forAll.keySet());
     names.addAll(own.keySet());
@@ -144,6 +153,6 @@ final class DynamicSettings {
   }
 
   private static void passOver(String problem) {
-    log.error("broker setting not usable, passed over: {}", problem);
+    log.error("Skipping invalid dynamic broker config: {}", problem);
   }
 }

@@ -25,33 +25,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets groups whose coordinator assigns (consumer, share and streams groups) begin only while every
- * broker that may come to read what is written of them can.
+ * Allows new consumer, share and streams groups only while every broker that could become their
+ * coordinator can read their records.
  *
- * <p>Their records stand in {@code __consumer_offsets} beside the offsets of classic groups. Stock
- * passes over records that it does not know from 3.4 on; an older broker that comes to lead such a
- * partition stops reading at the first one, and the classic groups behind it begin anew. So each
- * broker that lives is asked, once in each of its lives, what it knows, and its last answer counts
- * while it is down. Until all have answered who live or have a replica of that topic, members of
- * new groups are told to come again. Groups that are there already go on: their records are, too.
+ * <p>These groups store their records in {@code __consumer_offsets} next to the offsets of classic
+ * groups. Apache Kafka skips unknown record types from 3.4 on. An older broker that becomes leader
+ * of such a partition stops loading at the first unknown record, and classic groups lose the
+ * offsets after it. Each live broker is therefore sent an ApiVersions request once per broker
+ * epoch, and its last response still counts while it is down. Until every live broker and every
+ * replica of that topic has responded, members of new groups get a retriable error. Existing groups
+ * continue, since their records are already in the log.
  *
- * <p>Share groups need more: whoever leads their records or their state has to serve them. Those
- * that do not are named in the log, once the cluster has such groups.
+ * <p>Share groups also require that the leaders of their data and state partitions support share
+ * groups. Brokers that do not are logged once the cluster has share groups.
  *
- * <p>Brokers are asked on its lane.
+ * <p>Brokers are probed on this object's lane.
  */
 final class GroupOffer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GroupOffer.class);
 
-  /** The first protocol version whose brokers can read them. */
+  /** The first inter-broker protocol version whose brokers skip unknown group records. */
   static final String SINCE = "3.4-IV0";
 
-  /** The version of UpdateMetadata that came with it. */
+  /** The UpdateMetadata version introduced in Kafka 3.4. */
   private static final int SINCE_3_4 = 8;
 
   private static final int RETRY_MS = 1000;
 
-  /** Whoever is not told of these joins no such group. */
+  /**
+   * A client cannot join a consumer, share or streams group unless the broker advertises its
+   * heartbeat API.
+   */
   private static final List<ApiKey> HEARTBEATS =
       List.of(
           ApiKey.CONSUMER_GROUP_HEARTBEAT,
@@ -63,32 +67,35 @@ final class GroupOffer implements AutoCloseable {
   private final Supplier<ClusterImage> cluster;
   private final PerBroker<BrokerLink> links;
 
-  /** The lives in which the others were asked, by broker; of those that live. */
+  /** The broker epoch in which each other live broker was probed, by broker ID. */
   private final Map<Integer, Long> asked = new HashMap<>();
 
   /**
-   * Whether a broker can read them, by its last answer. Written on the lane, read by any thread.
+   * Whether each broker can read the new group records, according to its last response. Written on
+   * the lane, read by any thread.
    */
   private final Map<Integer, Boolean> reads = new ConcurrentHashMap<>();
 
-  /** Those that live and could not be asked. */
+  /** Live brokers whose probe failed. */
   private final Set<Integer> silent = new HashSet<>();
 
-  /** Those that live, and have said that they serve no share groups. */
+  /** Live brokers that do not support share groups. */
   private final Set<Integer> withoutShares = new TreeSet<>();
 
-  /** Those of them that the log has named last. */
+  /** The brokers without share group support that were last logged. */
   private Set<Integer> namedWithoutShares = Set.of();
 
   private boolean begun;
 
-  /** The brokers that the log has named last. */
+  /** The brokers that were last logged as blocking new groups. */
   private Set<Integer> named = Set.of();
 
   /**
-   * @param self this broker's id
-   * @param cluster as it is now
-   * @param links to the others; closed with this
+   * Creates a gate that probes no broker until it is started.
+   *
+   * @param self supplies this broker's ID
+   * @param cluster supplies the current cluster image
+   * @param links connections to the other brokers; closed with this object
    */
   GroupOffer(
       Lane lane, IntSupplier self, Supplier<ClusterImage> cluster, PerBroker<BrokerLink> links) {
@@ -98,13 +105,16 @@ final class GroupOffer implements AutoCloseable {
     this.links = links;
   }
 
-  /** Offer none, whoever the brokers are, until the next start. On the thread that starts us. */
+  /**
+   * Disables the consumer, share and streams protocols until the next restart. Called on the
+   * startup thread.
+   */
   void withhold(ApiTable all, String why) {
-    log.info("consumer, share and streams groups are not offered: {}", why);
+    log.info("The consumer, share and streams group protocols are disabled: {}", why);
     HEARTBEATS.forEach(api -> all.withholdAbove(api, -1));
   }
 
-  /** Ask the others from now on. From any thread. */
+  /** Starts probing the other brokers. Callable from any thread. */
   void begin() {
     lane.execute(
         () -> {
@@ -113,14 +123,18 @@ final class GroupOffer implements AutoCloseable {
         });
   }
 
-  /** Brokers have come or gone, or the replicas of the groups' topics have. From any thread. */
+  /**
+   * Re-evaluates the gate after a change to the live brokers or to the replicas of the group
+   * topics. Callable from any thread.
+   */
   void onImage() {
     lane.execute(this::follow);
   }
 
   /**
-   * What the first member of a group is told: nothing, that there are no such groups here, or to
-   * come again. From any thread.
+   * Returns the error for the first member of a new group: NONE if the group is allowed,
+   * UNSUPPORTED_VERSION if a broker is too old, or a retriable error while a broker's version is
+   * unknown. Callable from any thread.
    */
   ErrorCode admission() {
     ErrorCode told = ErrorCode.NONE;
@@ -135,7 +149,9 @@ final class GroupOffer implements AutoCloseable {
     return told;
   }
 
-  /** The others that may come to lead a partition of the groups' topic. */
+  /**
+   * Returns the other brokers that could become leader of a {@code __consumer_offsets} partition.
+   */
   private Set<Integer> readers(ClusterImage image) {
     Set<Integer> readers = new TreeSet<>(image.brokers().keySet());
     TopicImage offsets = image.topic(OffsetsTopic.NAME);
@@ -206,7 +222,7 @@ final class GroupOffer implements AutoCloseable {
     }
   }
 
-  /** Names those that stand in the way, but for those that are just being asked. */
+  /** Logs the brokers that block new groups, except those whose probe is still in flight. */
   private void tell(ClusterImage image) {
     Set<Integer> inTheWay = readers(image);
     inTheWay.removeIf(id -> reads.getOrDefault(id, asked.containsKey(id) && !silent.contains(id)));
@@ -215,25 +231,30 @@ final class GroupOffer implements AutoCloseable {
     }
     named = inTheWay;
     if (inTheWay.isEmpty()) {
-      log.info("new consumer, share and streams groups may begin");
+      log.info("New consumer, share and streams groups are now allowed");
     } else {
       log.warn(
-          "no new consumer, share or streams group may begin: brokers before 3.4 lose the offsets"
-              + " of other groups where they meet their records, and these are older, or may be,"
-              + " and live or have replicas of {} brokers={}",
+          "New consumer, share and streams groups are blocked because brokers older than Kafka 3.4"
+              + " lose committed offsets when they load such groups' records. These brokers are"
+              + " live or host replicas of {}, and are older or of unknown version; upgrade or"
+              + " start them brokers={}",
           OffsetsTopic.NAME,
           inTheWay);
     }
   }
 
-  /** The topic of their state is made for the first share group. */
+  /**
+   * Logs the brokers without share group support once the share state topic exists, which is
+   * created for the first share group.
+   */
   private void tellOfShares(ClusterImage image) {
     if (image.topic(ShareStateTopic.NAME) != null
         && !namedWithoutShares.containsAll(withoutShares)) {
       namedWithoutShares = new TreeSet<>(withoutShares);
       log.warn(
-          "share groups get no records of a partition while it, or its state in {}, is led by a"
-              + " broker that does not serve them: replace these, or have others lead brokers={}",
+          "Share groups cannot consume a partition while it, or its state partition in {}, is led"
+              + " by a broker without share group support. Replace these brokers or move leadership"
+              + " off them brokers={}",
           ShareStateTopic.NAME,
           namedWithoutShares);
     }

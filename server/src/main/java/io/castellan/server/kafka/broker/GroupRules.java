@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What holds for groups of one kind: what each has set for itself, and else the broker's settings.
- * Any thread; it may be asked for every record that is handed out, so it reads a group's settings
- * only when they, or the broker's, have changed.
+ * Caches the effective config of the groups of one type: each group's overrides on top of the
+ * broker's defaults. Thread-safe. It may be called for every delivered record, so a group's config
+ * is parsed again only when it or the broker config has changed.
  *
- * @param <R> what is made of the settings
+ * @param <R> the parsed config type
  */
 final class GroupRules<R> {
   private static final Logger log = LoggerFactory.getLogger(GroupRules.class);
@@ -27,18 +27,22 @@ final class GroupRules<R> {
   private volatile OfBroker<R> ofBroker;
   private final Map<String, Own<R>> byGroup = new ConcurrentHashMap<>();
 
-  /** What holds for groups without settings of their own. */
+  /** The parsed config for groups without overrides. */
   private record OfBroker<R>(Settings source, R rules) {}
 
   /**
-   * @param source the group's own settings that they were read from
-   * @param above the broker's, which fill the gaps
+   * The parsed config of a group with overrides.
+   *
+   * @param source the group's overrides
+   * @param above the broker config that supplied the defaults
    */
   private record Own<R>(Map<String, String> source, Settings above, R rules) {}
 
   /**
-   * @param broker its settings as they are now; the same object until they change
-   * @param reading makes the rules of a group's settings, inherited ones included
+   * Creates an empty cache.
+   *
+   * @param broker supplies the current broker config, as the same instance until it changes
+   * @param reading parses a group's config, including inherited values
    */
   GroupRules(
       Supplier<Settings> broker, Supplier<ClusterImage> cluster, Function<Settings, R> reading) {
@@ -52,7 +56,7 @@ final class GroupRules<R> {
     return new OfBroker<>(now, reading.apply(GroupConfig.settings(Map.of(), now)));
   }
 
-  /** The rules of a group as of now, whether or not it exists. */
+  /** Returns the current config of a group, whether or not the group exists. */
   R of(String groupId) {
     Map<String, String> source = cluster.get().groupConfig(groupId);
     Settings above = broker.get();
@@ -77,7 +81,10 @@ final class GroupRules<R> {
     try {
       return reading.apply(GroupConfig.settings(source, common.source));
     } catch (ConfigException | IllegalArgumentException e) {
-      log.warn("settings of a group have no effect group={} reason={}", groupId, e.getMessage());
+      log.warn(
+          "Invalid group config; using the broker defaults group={} reason={}",
+          groupId,
+          e.getMessage());
       return common.rules;
     }
   }

@@ -32,12 +32,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * How far groups are behind. Their coordinator knows what they have read, that of their state what
- * share groups have, and the leaders of the partitions where these end: each leader is asked once,
- * for all of them.
+ * Computes the lag of this broker's groups. Committed offsets come from the group coordinator,
+ * share group progress from the share coordinator, and end offsets from the partition leaders. Each
+ * leader gets one request for all of its partitions.
  */
 final class GroupSurvey implements GroupReport.Source, AutoCloseable {
-  /** Who asks for metrics gives up after some seconds: then most of them are better than none. */
+  /**
+   * Metrics scrapers time out after a few seconds, so a partial report is better than a late one.
+   */
   private static final int PATIENCE_MS = 2_000;
 
   private static final int MAX_ANSWER_BYTES = 64 * 1024 * 1024;
@@ -49,12 +51,14 @@ final class GroupSurvey implements GroupReport.Source, AutoCloseable {
   private final PerBroker<BrokerLink> links;
   private final LogEnds ends;
 
-  /** Has time for a look at every offset. */
+  /** Runs the work that iterates over every offset. */
   private final Executor worker = SlowTasks.executor();
 
   /**
-   * @param states knows how far share groups are
-   * @param listener the one that brokers use among themselves
+   * Creates a collector.
+   *
+   * @param states provides the progress of share groups
+   * @param listener the name of the inter-broker listener
    */
   GroupSurvey(
       Groups groups,
@@ -89,7 +93,10 @@ final class GroupSurvey implements GroupReport.Source, AutoCloseable {
                         found -> worker.execute(() -> findEnds(byState, offsets, found, report)))));
   }
 
-  /** Tells of what is known of after a while: who coordinates the rest may be away. */
+  /**
+   * Fetches the progress of share partitions. Reports a partial result after a timeout, because
+   * some share coordinators may be down.
+   */
   private void findShared(List<ShareKey> shared, Consumer<List<GroupLag>> found) {
     Queue<GroupLag> known = new ConcurrentLinkedQueue<>();
     AtomicInteger open = new AtomicInteger(shared.size());
@@ -154,7 +161,7 @@ final class GroupSurvey implements GroupReport.Source, AutoCloseable {
         .toList();
   }
 
-  /** Brokers have gone. */
+  /** Closes the connections to brokers that are no longer live. */
   void retain(Set<Integer> liveBrokers) {
     links.retain(liveBrokers);
   }

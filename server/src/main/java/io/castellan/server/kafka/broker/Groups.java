@@ -73,7 +73,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The group coordinator, put together. */
+/** Creates and wires the group coordinator. */
 final class Groups {
   private final ShardRuntime<GroupShard> runtime;
   private final KeyedShards<GroupShard> shards;
@@ -84,7 +84,7 @@ final class Groups {
   private final StreamsGroups streamsGroups;
   private final GroupCounts counts = new GroupCounts();
 
-  /** What consumer groups may set for themselves. */
+  /** The timing configs that a consumer group can override. */
   private record ConsumerTimes(MemberTimes members, int assignmentIntervalMs) {
     private static final String INTERVAL = "consumer.assignment.interval.ms";
 
@@ -100,10 +100,13 @@ final class Groups {
   }
 
   /**
-   * @param broker its settings as they are now
-   * @param lanes that the shards are spread over
-   * @param loader reads logs while clients wait
-   * @param admission what the first member of a group is told whose coordinator assigns
+   * Creates the group coordinator.
+   *
+   * @param broker supplies the current broker config
+   * @param lanes the lanes that run the shards
+   * @param loader loads coordinator partitions while clients wait
+   * @param admission supplies the error for the first member of a new consumer, share or streams
+   *     group
    */
   Groups(
       BrokerConfig config,
@@ -220,7 +223,7 @@ final class Groups {
                 out));
   }
 
-  /** The partitions of the groups' topic. */
+  /** Returns the log that stores the coordinator's records in {@code __consumer_offsets}. */
   static ShardLog log(BrokerConfig config, PartitionTable partitions) {
     OffsetsSettings offsets = config.offsets();
     return new PartitionShardLog(
@@ -235,19 +238,19 @@ final class Groups {
     return partitionCount(cluster.get(), OffsetsTopic.NAME);
   }
 
-  /** How many partitions an internal topic has; 0 while it does not exist. */
+  /** Returns the partition count of an internal topic, or 0 if the topic does not exist. */
   static int partitionCount(ClusterImage cluster, String name) {
     TopicImage topic = cluster.topic(name);
     return topic == null ? 0 : topic.partitions().size();
   }
 
   /**
-   * Serve the requests of groups.
+   * Registers the handlers of the group APIs.
    *
-   * @param oldOffsets where consumers of 0.8 keep theirs
-   * @param internalTopics makes what streams applications need
-   * @param membership of the offsets' partitions in transactions
-   * @param verifies whether it is looked after for older clients, too
+   * @param oldOffsets the offsets that Kafka 0.8 consumers store in ZooKeeper
+   * @param internalTopics creates the internal topics of Kafka Streams applications
+   * @param membership adds offsets partitions to transactions, or verifies that they were added
+   * @param verifies whether that verification also applies to older clients
    */
   void serve(
       ApiTable table,
@@ -273,14 +276,17 @@ final class Groups {
     table.serve(new TxnOffsetCommitHandler(shards, cluster, clock, membership, verifies));
   }
 
-  /** A transaction has ended in a partition: the offsets that it committed count, or never will. */
+  /**
+   * Commits or discards a transaction's pending offsets after its marker was written to an offsets
+   * partition.
+   */
   void onMarker(String topic, int partition, long producerId, long offset, boolean committed) {
     if (topic.equals(OffsetsTopic.NAME)) {
       runtime.onMarker(partition, producerId, offset, committed);
     }
   }
 
-  /** Forget what was committed for topics that are gone, or were made anew. */
+  /** Deletes the committed offsets of topics that were deleted or re-created. */
   void onImage(ClusterImage before, ClusterImage after) {
     if (before.topics() == after.topics()) {
       return;
@@ -292,7 +298,7 @@ final class Groups {
         .forEach(
             (name, topic) -> {
               TopicImage now = after.topic(name);
-              // A topic of an older cluster gets its first id without being another topic.
+              // A topic from an older cluster that gets its first ID is still the same topic.
               if (now == null || !(topic.id().isZero() || topic.id().equals(now.id()))) {
                 ids.add(topic.id());
                 topic
@@ -310,21 +316,23 @@ final class Groups {
     }
   }
 
-  /** What there is to tell of all groups that this broker coordinates. */
+  /** Receives a snapshot of all groups that this broker coordinates. */
   interface Found {
     /**
-     * On a lane that others wait for.
+     * Called on a coordinator lane, so it must return quickly.
      *
-     * @param states how many groups are in each state
-     * @param offsets what they have committed, without the partitions' ends
-     * @param shared what share groups read; how far they are is elsewhere
+     * @param states the number of groups in each state
+     * @param offsets the committed offsets, without log end offsets
+     * @param shared the partitions that share groups consume; their progress is in the share
+     *     coordinator
      */
     void accept(Map<String, Integer> states, List<GroupLag> offsets, List<ShareKey> shared);
   }
 
-  /** Look at all groups that this broker coordinates. */
+  /** Takes a snapshot of all groups that this broker coordinates. */
   void collect(Found found) {
-    // One shard after another adds to it, each on its own lane: never two at once.
+    // The shards add to these one after another, each on its own lane, so there is no concurrent
+    // access.
     List<GroupLag> all = new ArrayList<>();
     List<ShareKey> shared = new ArrayList<>();
     Map<String, Integer> states = new TreeMap<>();
@@ -350,17 +358,16 @@ final class Groups {
         error -> found.accept(states, all, shared));
   }
 
-  /** What groups have done. */
+  /** Returns the group coordinator's activity counters. */
   GroupCounts counts() {
     return counts;
   }
 
-  /** Where requests find a group. */
+  /** Returns the router from a group ID to its shard. */
   KeyedShards<GroupShard> shards() {
     return shards;
   }
 
-  /** Runs the shards. */
   ShardRuntime<GroupShard> runtime() {
     return runtime;
   }

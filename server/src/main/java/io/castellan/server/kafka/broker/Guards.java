@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes what stands before the listeners, from what the configuration says of each. */
+/** Builds the TLS and SASL setup of listeners and inter-broker connections from their config. */
 final class Guards {
   private static final Logger log = LoggerFactory.getLogger(Guards.class);
   private static final String JAAS_FILE = "java.security.auth.login.config";
@@ -50,8 +50,10 @@ final class Guards {
   private final TokenLogins tokens;
 
   /**
-   * @param credentials of the users of SCRAM
-   * @param tokens that log in by SCRAM, too
+   * Creates a factory.
+   *
+   * @param credentials the SCRAM credentials of users
+   * @param tokens delegation tokens, which also authenticate over SCRAM
    */
   Guards(UserCredentials credentials, TokenLogins tokens) {
     this.credentials = credentials;
@@ -59,18 +61,17 @@ final class Guards {
   }
 
   /**
-   * The guard of one listener.
+   * Builds the TLS and SASL setup of one listener.
    *
-   * @param name the listener's
-   * @throws ConfigException in one line that names the key
-   * @throws IOException when a file cannot be read, or a login fails
+   * @throws ConfigException if the config is invalid; the message names the key
+   * @throws IOException if a file cannot be read or a login fails
    */
   ListenerGuard of(String name, ListenerSecurity security) throws IOException {
     SubjectNames subjects;
     try {
       subjects = SubjectNames.parse(security.subjectNames());
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("ssl.principal.mapping.rules: " + e.getMessage());
+      throw new ConfigException("Invalid ssl.principal.mapping.rules: " + e.getMessage());
     }
     ListenerSecurity.Sasl sasl = security.sasl();
     return new ListenerGuard(
@@ -80,10 +81,10 @@ final class Guards {
   }
 
   /**
-   * How this broker comes to a listener of others that has the name of one of its own: as they come
-   * to that one.
+   * Builds the security for connections to another broker's listener, from the config of the local
+   * listener with the same name.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException if the config is invalid; the message names the key
    */
   static ChannelSecurity ofLinks(ListenerSettings listeners, String listener, Codecs codecs)
       throws IOException {
@@ -104,17 +105,17 @@ final class Guards {
     String mechanism = sasl.ofBrokers();
     if (!sasl.mechanisms().contains(mechanism)) {
       throw new ConfigException(
-          "sasl.mechanism.inter.broker.protocol: "
+          "sasl.mechanism.inter.broker.protocol is "
               + mechanism
-              + " (expected: one of sasl.enabled.mechanisms, "
-              + sasl.mechanisms()
-              + ")");
+              + ", but must be one of sasl.enabled.mechanisms "
+              + sasl.mechanisms());
     }
     SaslLogin login =
         LinkLogins.of(mechanism, section(listener, mechanism, sasl), sasl.kerberosService());
     if (login == null) {
       log.warn(
-          "other brokers cannot be reached: no username and password in the login of {} for {}",
+          "Cannot authenticate to other brokers: the JAAS config of listener {} has no username and"
+              + " password for mechanism {}",
           listener,
           mechanism);
     }
@@ -143,18 +144,20 @@ final class Guards {
       case UnsignedTokens.NAME -> unsigned(listener, section(listener, mechanism, sasl));
       default ->
           throw new ConfigException(
-              "sasl.enabled.mechanisms: "
+              "sasl.enabled.mechanisms contains the unsupported mechanism "
                   + mechanism
-                  + " (expected: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER)");
+                  + ". Use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER");
     };
   }
 
   private static SaslMechanism unsigned(String listener, JaasSection section) {
-    log.warn("clients of {} may go by any name: OAUTHBEARER takes unsigned tokens", listener);
+    log.warn(
+        "OAUTHBEARER accepts unsigned tokens, so clients of listener {} can claim any principal",
+        listener);
     try {
       return new UnsignedTokens(section, InstantSource.system());
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("sasl.jaas.config: " + e.getMessage());
+      throw new ConfigException("Invalid sasl.jaas.config: " + e.getMessage());
     }
   }
 
@@ -188,7 +191,10 @@ final class Guards {
     }
   }
 
-  /** As stock: the listener's own key, its section of the JAAS file, and that for all listeners. */
+  /**
+   * Finds the JAAS config in Apache Kafka's order: the listener's {@code sasl.jaas.config}, then
+   * the listener's section of the JAAS file, then the {@code KafkaServer} section.
+   */
   private static JaasSection findSection(
       String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
     String inline = sasl.jaas().get(mechanism);
@@ -196,7 +202,7 @@ final class Guards {
       try {
         return JaasSection.parse(SECTION, inline);
       } catch (IllegalArgumentException e) {
-        throw new ConfigException("sasl.jaas.config: " + e.getMessage());
+        throw new ConfigException("Invalid sasl.jaas.config: " + e.getMessage());
       }
     }
     String file = System.getProperty(JAAS_FILE);
@@ -207,37 +213,39 @@ final class Guards {
     }
     if (section == null) {
       throw new ConfigException(
-          "sasl.enabled.mechanisms: "
+          "sasl.enabled.mechanisms contains "
               + mechanism
-              + " without a login (expected: listener.name."
+              + ", which has no JAAS config. Set listener.name."
               + listener.toLowerCase(Locale.ROOT)
               + "."
               + mechanism.toLowerCase(Locale.ROOT)
-              + ".sasl.jaas.config, or a section "
+              + ".sasl.jaas.config, or add a "
               + SECTION
-              + " in the file that -D"
+              + " section to the file that -D"
               + JAAS_FILE
-              + " names)");
+              + " names");
     }
     return section;
   }
 
   /**
-   * The names that clients go by who have proved to be Kerberos principals. As in stock, who has
-   * none is not let in: the rules may be all that keeps people of other realms out.
+   * Returns the function that maps a Kerberos principal to its short name. As in Apache Kafka, a
+   * principal that matches no rule is rejected, because the rules may be all that keeps out users
+   * of other realms.
    */
   static UnaryOperator<String> naming(String rules, String ownRealm) {
     ShortNames names;
     try {
       names = ShortNames.parse(rules.replace(',', ' '), ownRealm);
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("sasl.kerberos.principal.to.local.rules: " + e.getMessage());
+      throw new ConfigException(
+          "Invalid sasl.kerberos.principal.to.local.rules: " + e.getMessage());
     }
     return principal -> {
       String name = names.of(KerberosName.parse(principal));
       if (name == null) {
         throw new IllegalArgumentException(
-            "no rule of sasl.kerberos.principal.to.local.rules gives a name to " + principal);
+            "No rule in sasl.kerberos.principal.to.local.rules matches " + principal);
       }
       return name;
     };

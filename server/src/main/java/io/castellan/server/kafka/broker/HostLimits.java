@@ -8,14 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses that {@code max.connections.per.ip.overrides} means. They are looked up when that
- * setting has changed and not with every other one: whoever changes a setting must not wait for the
- * name service. Any thread.
+ * Resolves the hosts in {@code max.connections.per.ip.overrides} to addresses. The result is cached
+ * until that config changes, so that changes to other configs do not block on DNS. Thread-safe.
  */
 final class HostLimits {
   private static final Logger log = LoggerFactory.getLogger(HostLimits.class);
 
-  /** Asks the name service. */
+  /** Resolves a host name to its addresses. */
   interface Lookup {
     InetAddress[] addresses(String host) throws UnknownHostException;
   }
@@ -30,9 +29,9 @@ final class HostLimits {
   }
 
   /**
-   * The bounds of addresses.
+   * Returns the connection limit of each address.
    *
-   * @param byHost the bounds by host name or address
+   * @param byHost the limits by host name or address
    */
   Map<InetAddress, Integer> byAddress(Map<String, Integer> byHost) {
     Known seen = known;
@@ -52,7 +51,8 @@ final class HostLimits {
               byAddress.put(address, limit);
             }
           } catch (UnknownHostException e) {
-            log.warn("max.connections.per.ip.overrides: host not known, passed over host={}", host);
+            log.warn(
+                "Ignoring an unresolvable host in max.connections.per.ip.overrides host={}", host);
           }
         });
     return Map.copyOf(byAddress);

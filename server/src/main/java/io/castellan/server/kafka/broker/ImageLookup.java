@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the data path's questions about the cluster from its image. */
+/** Looks up cluster metadata for the produce and fetch paths in the current cluster image. */
 final class ImageLookup implements ClusterLookup {
   private static final int NOBODY = -1;
 
@@ -25,8 +25,10 @@ final class ImageLookup implements ClusterLookup {
   }
 
   /**
-   * @param rack this broker's
-   * @param readsNearby whether consumers are sent to replicas in their racks (KIP-392)
+   * Creates a lookup.
+   *
+   * @param rack this broker's rack
+   * @param readsNearby whether consumers are redirected to replicas in their own rack (KIP-392)
    */
   ImageLookup(Supplier<ClusterImage> image, @Nullable String rack, boolean readsNearby) {
     this.image = image;
@@ -35,8 +37,8 @@ final class ImageLookup implements ClusterLookup {
   }
 
   /**
-   * Stock sends all consumers to the one that has caught up most. They all have what is asked for,
-   * so here each bears its part.
+   * Apache Kafka sends all consumers to the most caught-up replica in the rack. Every candidate has
+   * the requested offset, so Castellan spreads the consumers over all of them.
    */
   @Override
   public int nearer(List<Integer> brokers, String consumerRack, int choice) {

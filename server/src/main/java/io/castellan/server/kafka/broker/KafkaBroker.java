@@ -87,28 +87,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A broker, put together: built in order, closed in reverse. Read {@link #start} as its table of
- * contents.
+ * A Kafka broker. {@link #start} creates the components in dependency order and is the best
+ * overview of them; they are closed in reverse order.
  *
- * <p>Started and closed by one thread, which may be two in turn.
+ * <p>Not thread-safe: one thread starts the broker, and one thread, not necessarily the same,
+ * closes it.
  */
 public final class KafkaBroker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaBroker.class);
 
-  /** How many tasks may wait for a lane before new work is refused. */
+  /** Maximum number of tasks queued on a lane before new work is rejected. */
   private static final int LANE_CAPACITY = 1 << 17;
 
   private static final int MAX_STORAGE_LANES = 8;
 
   private static final int MAX_SHARD_LANES = 4;
 
-  /** Where the key of the ZooKeeper session is kept; stock passes over files in a log directory. */
+  /**
+   * File for the ZooKeeper session credentials. Apache Kafka ignores plain files in a log
+   * directory.
+   */
   private static final String SESSION_FILE = ".castellan_session";
 
-  /** Until a topic of a thousand partitions is made, which the disk would hold up meanwhile. */
+  /**
+   * Delays background disk work so that it does not slow down the creation of a topic with many
+   * partitions.
+   */
   private static final int DISK_WORK_DELAY_MS = 2_000;
 
-  /** How long a broker says that its logs may lack records, after it has taken up its roles. */
+  /**
+   * How long the broker keeps its possible-data-loss flag after it has received its partition
+   * roles.
+   */
   private static final int TRUST_DELAY_MS = 10_000;
 
   private final BrokerConfig config;
@@ -125,14 +135,15 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /**
-   * Start a broker, and return when it answers clients.
+   * Starts a broker and returns once it serves clients.
    *
-   * @param zooKeeper gives the way to ZooKeeper, which may use the event loop that it is given
-   * @param onFailure told when an invariant of a lane is broken: what was acknowledged is on disk,
-   *     and the process must end
-   * @param onDisksLost told when no log directory works any more: the broker is of no use, and
-   *     should be closed, by another thread than the one that tells
-   * @throws Exception when a part cannot start, in words that name it; what had started is closed
+   * @param zooKeeper creates the connector to ZooKeeper, which may use the given transport
+   * @param onFailure called when a lane breaks an invariant; acknowledged data is on disk, and the
+   *     process must exit
+   * @param onDisksLost called when all log directories are offline; the broker should then be
+   *     closed from another thread
+   * @throws Exception if a component fails to start; the message names it, and the components
+   *     already started are closed
    */
   public static KafkaBroker start(
       BrokerConfig config,
@@ -156,9 +167,9 @@ public final class KafkaBroker implements AutoCloseable {
     long startedMs = clock.monotonicMs();
     LogDirectories directories = add(LogDirectories.open(config.logs().dirs()));
     Transport loops = add(Transport.open("kafka", config.sockets().eventLoops()));
-    Lane upkeepLane = lane("log-upkeep");
+    Lane upkeepLane = lane("log-maintenance");
     Codecs codecs = Codecs.compiling(upkeepLane, Codecs.HOT_AFTER);
-    // The ports are taken first: clients that come wait, instead of being refused.
+    // Bind the ports first, so that early clients wait instead of being refused.
     ClientCensus clients = new ClientCensus();
     AdvertisedWatch watch = new AdvertisedWatch();
     Opening opening = new Opening();
@@ -184,7 +195,7 @@ public final class KafkaBroker implements AutoCloseable {
                 quotas));
     listeners = bound;
 
-    // A loop of its own: whatever holds up clients must not cost the broker its session.
+    // A dedicated event loop, so that load from clients cannot make the ZooKeeper session expire.
     ZkServers ensemble = zooKeeper.apply(add(Transport.open("zk-client", 1)));
     ClusterMember member =
         connect(ensemble, controlLinks(loops, transport, security, codecs), directories);
@@ -200,7 +211,7 @@ public final class KafkaBroker implements AutoCloseable {
             : Set.of(),
         clock.wallClockMs());
 
-    // A port in use should be said before the logs are recovered.
+    // Report a port that is in use before spending time on log recovery.
     bound.change(security.begin(await(security.stored(member))));
     ListenerChanges listenerChanges =
         new ListenerChanges(security, bound, member, watch, upkeepLane);
@@ -233,12 +244,14 @@ public final class KafkaBroker implements AutoCloseable {
         failed -> {
           member.reportLogDirectory();
           if (directories.online().isEmpty()) {
-            upkeepLane.execute(onDisksLost); // not while it closes, when that lane has ended
+            // does not run during shutdown, when the lane has stopped
+            upkeepLane.execute(onDisksLost);
           }
         });
-    directories.checkOnline(); // nobody was told of those that failed until now
+    // reports directories that failed before the callback was set
+    directories.checkOnline();
     partitions.onRoom(member::reportLogDirectory);
-    // Closed before the logs are, and after those who ask for moves.
+    // Closed before the logs, and after the components that request replica moves.
     LogMover mover =
         add(new LogMover(partitions, lane("log-mover"), replication::moveBytesPerSecond));
     Traffic traffic = new Traffic();
@@ -247,8 +260,10 @@ public final class KafkaBroker implements AutoCloseable {
     Telemetry telemetry = telemetry();
     LaneGroup shardLanes = shardLanes();
     Executor shardLoader = waitingLanes("shard-loader", MAX_SHARD_LANES);
-    Lane shardUpkeep = lane("shard-upkeep"); // of its own: who loads does not wait for it
-    Lane producerIds = lane("producer-ids"); // of its own: new producers do not wait for a disk
+    // separate, so that loading a shard does not wait for maintenance
+    Lane shardUpkeep = lane("shard-maintenance");
+    // separate, so that new producers do not wait for disk I/O
+    Lane producerIds = lane("producer-ids");
     Coordinators coordinators =
         add(
             new Coordinators(
@@ -291,8 +306,9 @@ public final class KafkaBroker implements AutoCloseable {
     table.serve(new UpdateMetadataHandler(orders));
     table.serve(new StopReplicaHandler(orders));
     await(member.join(host, bound::advertised, directories::mayLackRecords));
-    // Not before it has an epoch: what a controller had to say to the broker's former life would be
-    // taken for news. The controller may be another broker, and clients wait until it has spoken.
+    // Accept connections only once the broker has its epoch, or a controller request meant for its
+    // previous incarnation would be applied. The controller may be another broker; client requests
+    // wait until its metadata has arrived.
     bound.accept();
     await(introduction(member, orders));
     upkeepLane.execute(
@@ -342,9 +358,9 @@ public final class KafkaBroker implements AutoCloseable {
                 .on(upkeepLane));
     beans.start();
     watch(watch, bound.advertised(), upkeepLane);
-    // Closed in this order: no more leadership, no more requests, no more upkeep, then the logs.
+    // Shutdown order: give up leadership, stop serving requests, stop maintenance, close the logs.
     closeFirst(upkeepLane);
-    closeFirst(beans); // whose last work is the lane's
+    closeFirst(beans); // its last task runs on the maintenance lane
     closeFirst(bound);
     add((AutoCloseable) () -> await(replication.relinquish()));
     opening.open();
@@ -355,14 +371,17 @@ public final class KafkaBroker implements AutoCloseable {
         clock.monotonicMs() - startedMs);
   }
 
-  /** What the controller made of the doubts in these logs has been written by now. */
+  /** Clears the possible-data-loss flag once the controller has acted on it. */
   private static void endDoubts(ClusterMember member, LogDirectories directories) {
     if (directories.onIntroduced()) {
       member.reviseRegistration();
     }
   }
 
-  /** Between controllers and brokers, which may have a listener of their own. */
+  /**
+   * Returns the connections between controller and brokers, which may use a dedicated control plane
+   * listener.
+   */
   private BrokerLinks controlLinks(
       Transport loops, Transport transport, CurrentSecurity security, Codecs codecs) {
     String interBroker = config.listeners().interBroker();
@@ -372,7 +391,10 @@ public final class KafkaBroker implements AutoCloseable {
         codecs);
   }
 
-  /** When it is known what there is: from another broker's controller, or from our own. */
+  /**
+   * Returns a future that completes when the initial cluster metadata has arrived from the
+   * controller, or this broker has become the controller.
+   */
   private static CompletableFuture<Object> introduction(
       ClusterMember member, ControllerOrders orders) {
     CompletableFuture<Void> elected = new CompletableFuture<>();
@@ -384,7 +406,10 @@ public final class KafkaBroker implements AutoCloseable {
     return CompletableFuture.anyOf(orders.introduced(), elected);
   }
 
-  /** Clients are asked what they measure where it can be read: at the metrics' port. */
+  /**
+   * Enables client telemetry (KIP-714) only if the metrics port is configured, since the metrics
+   * can be read only there. Returns null otherwise.
+   */
   private @Nullable Telemetry telemetry() {
     if (Integer.getInteger(MetricsHttp.PORT_PROPERTY) == null) {
       return null;
@@ -401,11 +426,11 @@ public final class KafkaBroker implements AutoCloseable {
     if (port != null) {
       MetricsHttp http =
           add(new MetricsHttp(transport, new InetSocketAddress(port), metrics, groups));
-      log.info("metrics open address={} path=/metrics", http.address());
+      log.info("Metrics endpoint started address={} path=/metrics", http.address());
     }
   }
 
-  /** Names are looked up while the broker serves already: name servers take their time. */
+  /** Resolves the advertised host names in the background, because DNS lookups can be slow. */
   private static void watch(AdvertisedWatch watch, List<BrokerEndpoint> told, Lane lane) {
     for (BrokerEndpoint endpoint : told) {
       lane.execute(() -> watch.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port()));
@@ -429,7 +454,7 @@ public final class KafkaBroker implements AutoCloseable {
     return lanes("shard", Math.max(1, Math.min(MAX_SHARD_LANES, cores / 4)));
   }
 
-  /** Lanes that may wait for disks on behalf of others; they own nothing. */
+  /** Returns an executor for blocking disk I/O. Its lanes own no state. */
   private Executor waitingLanes(String name, int most) {
     int cores = Runtime.getRuntime().availableProcessors();
     return new SharedQueue(lanes(name, Math.max(2, Math.min(most, cores / 2))));
@@ -447,8 +472,8 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /**
-   * Loads the ACLs from the broker's ZooKeeper, or from the one that the authorizer's own keys
-   * name.
+   * Loads the ACLs from the broker's ZooKeeper, or from the separate one named in the authorizer's
+   * config.
    */
   private AclStore aclStore(ClusterMember member) throws Exception {
     ZooKeeperConnect own = AuthorizerZooKeeper.of(config.settings(), config.zooKeeper());
@@ -501,7 +526,9 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable Cleaner startCleaner(
       Partitions partitions, Upkeep upkeep, DynamicSettings settings, Lane upkeepLane) {
     if (!config.cleaner().enabled() || config.cleaner().threads() == 0) {
-      log.warn("log cleaner off: compacted topics are not compacted, and grow");
+      log.warn(
+          "The log cleaner is disabled, so compacted topics will grow without limit. Check"
+              + " log.cleaner.enable and log.cleaner.threads");
       return null;
     }
     Cleaner cleaner =
@@ -538,7 +565,10 @@ public final class KafkaBroker implements AutoCloseable {
         Math.max(1, config.replication().lagTimeMs() / 2));
   }
 
-  /** Fill the table of what is served. */
+  /**
+   * Registers the handlers for ApiVersions and for the APIs that operate on partition logs, except
+   * Produce.
+   */
   private void serve(
       ClusterMember member,
       MemberIdentity identity,
@@ -590,31 +620,36 @@ public final class KafkaBroker implements AutoCloseable {
     }
   }
 
-  /** Where a listener listens, with the port that was chosen; by its place in the configuration. */
+  /** Returns the bound address of the listener at the given index in the config. */
   public InetSocketAddress address(int listener) {
-    return Objects.requireNonNull(listeners, "not started").address(listener);
+    return Objects.requireNonNull(listeners, "The broker has not been started").address(listener);
   }
 
   /**
-   * Stop answering, leave the cluster, close the logs; a failing part does not keep the others
-   * open.
+   * Stops serving requests, leaves the cluster and closes the logs. If one component fails to
+   * close, the others are still closed.
    */
   @Override
   public void close() {
-    // A start that is interrupted is closed as completely as one that fails otherwise.
+    // Clear the interrupt flag, so that an interrupted startup is cleaned up as completely as any
+    // other failed one.
     boolean interrupted = Thread.interrupted();
     boolean writing = false;
     while (!parts.isEmpty()) {
       AutoCloseable part = parts.pop();
       if (writing && part instanceof LogDirectories) {
-        // Nobody may open the logs below a lane that hangs in a write to a dead disk.
-        log.error("log directories stay locked until the process ends, a write still hangs");
+        // Keep the lock: no other process may open the logs while a storage lane is stuck in a
+        // write to a failed disk.
+        log.error(
+            "A disk write is still blocked, so the log directories stay locked until the process"
+                + " exits");
         continue;
       }
       try {
         part.close();
       } catch (Exception e) {
-        log.error("could not close part={}", part.getClass().getSimpleName(), e);
+        log.error(
+            "Failed to close a broker component component={}", part.getClass().getSimpleName(), e);
       }
       writing |= part instanceof Partitions partitions && !partitions.hasEnded();
     }

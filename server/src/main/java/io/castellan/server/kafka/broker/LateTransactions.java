@@ -14,14 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds transactions that no coordinator will end, which keep read-committed consumers waiting for
- * good (KIP-664): those that are open in a partition for longer than any may be. Each is told once;
- * {@code kafka-transactions.sh abort} ends it. Owned by its lane.
+ * Detects hanging transactions (KIP-664): transactions that are open in a partition for longer than
+ * the maximum timeout. No coordinator will end them, so they block read_committed consumers until
+ * {@code kafka-transactions.sh abort} is run. Each is logged once. Owned by its lane.
  */
 final class LateTransactions {
   private static final Logger log = LoggerFactory.getLogger(LateTransactions.class);
 
-  /** As in stock: a coordinator that moves or starts again may take so long to abort one. */
+  /**
+   * Extra time for a coordinator that moves or restarts to abort the transaction. The value is
+   * Apache Kafka's.
+   */
   static final long GRACE_MS = TimeUnit.MINUTES.toMillis(5);
 
   private static final long CHECK_MS = 10_000;
@@ -36,7 +39,9 @@ final class LateTransactions {
   private volatile int partitionCount;
 
   /**
-   * @param lateAfterMs for how long a transaction may be open
+   * Creates a detector.
+   *
+   * @param lateAfterMs how long a transaction may be open before it counts as hanging
    */
   LateTransactions(PartitionTable partitions, Lane lane, long lateAfterMs) {
     this.partitions = partitions;
@@ -44,17 +49,20 @@ final class LateTransactions {
     this.lateAfterMs = lateAfterMs;
   }
 
-  /** Begin to look for them. Any thread. */
+  /** Starts the periodic check. Callable from any thread. */
   void start() {
     lane.execute(() -> lane.schedule(CHECK_MS, this::look));
   }
 
-  /** In how many partitions there are some. Any thread. */
+  /** Returns the number of partitions with a hanging transaction. Callable from any thread. */
   int partitionCount() {
     return partitionCount;
   }
 
-  /** What was asked for the last time has been answered by now. */
+  /**
+   * Publishes the result of the previous check, whose callbacks have run by now, and starts the
+   * next one.
+   */
   private void look() {
     partitionCount = (int) found.stream().map(Late::partition).distinct().count();
     told = found;
@@ -63,7 +71,10 @@ final class LateTransactions {
     lane.schedule(CHECK_MS, this::look);
   }
 
-  /** Only where a transaction is open is anybody asked. */
+  /**
+   * Returns whether this broker leads the partition and an open transaction holds back its last
+   * stable offset.
+   */
   private static boolean isHeldUp(PartitionProxy partition) {
     LogView view = partition.view();
     return partition.role().leads() && view.lastStableOffset() < view.highWatermark();
@@ -84,8 +95,9 @@ final class LateTransactions {
         found.add(late);
         if (!told.contains(late)) {
           log.warn(
-              "transaction hangs, and consumers with it partition={} producer={} offset={}"
-                  + " minutes={} (kafka-transactions.sh abort ends it)",
+              "Hanging transaction is blocking read_committed consumers; abort it with"
+                  + " kafka-transactions.sh abort partition={} producerId={} firstOffset={}"
+                  + " openMinutes={}",
               partition,
               late.producerId,
               late.firstOffset,

@@ -18,20 +18,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes up what ZooKeeper keeps of this broker's listeners while it runs (KIP-226): how they are
- * secured, then where they are, then what the broker says of them in its registration, by which the
- * controller, the other brokers and the clients follow; last, connections of removed ones end.
+ * Applies dynamic listener config (KIP-226) in this order: security, bound addresses, then the
+ * broker's registration, from which the controller, other brokers and clients learn the change. The
+ * connections of removed listeners are closed last.
  *
- * <p>Owned by a lane that may wait for disks and name servers; {@link #check} is for any thread
- * that may.
+ * <p>Owned by a lane that may block on disk and DNS. {@link #check} can be called from any thread
+ * that may block.
  */
 final class ListenerChanges implements ListenerTrial {
   private static final Logger log = LoggerFactory.getLogger(ListenerChanges.class);
 
-  /** Whoever asked for the change may have come by a listener that it removes, and is answered. */
+  /**
+   * Delay before a removed listener's connections are closed, so that the client that requested the
+   * change over it still gets its response.
+   */
   private static final int FAREWELL_MS = 1_000;
 
-  /** Who comes to a new listener waits for so long at most until this broker can be found there. */
+  /**
+   * Maximum time that connections to a new listener wait for the cluster metadata to include that
+   * listener.
+   */
   private static final int TOLD_WITHIN_MS = 5_000;
 
   private final CurrentSecurity security;
@@ -41,8 +47,10 @@ final class ListenerChanges implements ListenerTrial {
   private final Lane lane;
 
   /**
-   * @param member registers the broker anew
-   * @param watch told what clients are told
+   * Creates a reconfigurer.
+   *
+   * @param member updates the broker's registration
+   * @param watch notified of the advertised endpoints
    */
   ListenerChanges(
       CurrentSecurity security,
@@ -67,7 +75,7 @@ final class ListenerChanges implements ListenerTrial {
     }
   }
 
-  /** ZooKeeper keeps other settings for this broker. What cannot be had is in the log. */
+  /** Applies a change to this broker's dynamic config. Failures are logged. */
   void onSettings(Map<String, String> own) {
     ListenerSettings now = listeners.settings();
     ListenerSettings then = security.update(own);
@@ -78,7 +86,8 @@ final class ListenerChanges implements ListenerTrial {
     try {
       removed = listeners.change(then);
     } catch (IOException e) {
-      log.error("listeners not changed, those of before stay: {}", e.getMessage());
+      log.error(
+          "Failed to reconfigure the listeners; keeping the previous ones: {}", e.getMessage());
       return;
     }
     member.reviseRegistration();

@@ -37,23 +37,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's listeners, where its settings have them, and what it tells others of them.
+ * Manages the broker's listeners and the endpoints that it advertises for them.
  *
- * <p>Changed by one thread at a time, which may wait for ports and name servers; read, and closed,
- * by any.
+ * <p>Modified by one thread at a time, which may block on binding and DNS. Any thread may read or
+ * close it.
  */
 final class Listeners implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
-  /** Takes a port. */
+  /** Binds a listener to its port. */
   private interface Opener {
     KafkaListener open(Endpoint endpoint) throws IOException;
   }
 
   /**
-   * Where the broker listens now.
+   * A snapshot of the bound listeners.
    *
-   * @param open in the order of the settings
+   * @param open the listeners, in config order
    */
   private record Places(
       ListenerSettings settings,
@@ -70,7 +70,7 @@ final class Listeners implements AutoCloseable {
   private final HostLimits hosts;
   private final Opener opener;
 
-  /** They accept nobody any more, and have connections perhaps. */
+  /** Listeners that no longer accept connections but may still have open ones. */
   private final Queue<KafkaListener> left = new ConcurrentLinkedQueue<>();
 
   private volatile Places places;
@@ -84,7 +84,7 @@ final class Listeners implements AutoCloseable {
     this.places = new Places(config.listeners(), Map.of(), List.of());
   }
 
-  /** Go by what the cluster has set since. From any thread. */
+  /** Applies dynamically changed connection limits. Callable from any thread. */
   void update(Settings settings) {
     limits.update(limits(config, SocketLimits.of(settings), hosts));
   }
@@ -102,8 +102,8 @@ final class Listeners implements AutoCloseable {
   }
 
   /**
-   * Take the ports that server.properties names, as far as they can be had: whether ZooKeeper names
-   * others is known later. Connections wait until {@link #accept}.
+   * Binds the ports in server.properties. A bind failure is not fatal yet, because dynamic config
+   * in ZooKeeper may replace the listener. Connections wait until {@link #accept} is called.
    */
   static Listeners bind(
       BrokerConfig config,
@@ -164,7 +164,10 @@ final class Listeners implements AutoCloseable {
       try {
         open.put(endpoint, opener.open(endpoint));
       } catch (IOException e) {
-        log.warn("{}; unless ZooKeeper has the broker listen elsewhere, it ends", e.getMessage());
+        log.warn(
+            "{}; the broker will shut down unless its dynamic config in ZooKeeper moves this"
+                + " listener",
+            e.getMessage());
       }
     }
     places = new Places(config.listeners(), open, List.of());
@@ -176,19 +179,19 @@ final class Listeners implements AutoCloseable {
         : new InetSocketAddress(endpoint.host(), endpoint.port());
   }
 
-  /** Serve the connections that wait, and all that come. From any thread. */
+  /** Starts accepting pending and new connections. Callable from any thread. */
   void accept() {
     places.open.values().forEach(KafkaListener::accept);
   }
 
   /**
-   * Listen where these settings say. New ports are taken before others are given up, and
-   * connections wait there until {@link #accept}. Nobody who is connected is sent away by this.
+   * Rebinds the listeners to match the config. New ports are bound before old ones are released,
+   * and their connections wait until {@link #accept} is called. Existing connections stay open.
    *
-   * @return those whose connections are to {@linkplain #end end}, since their name is gone or
-   *     speaks another protocol; it may be back, secured, before they do
-   * @throws IOException when a port cannot be had; its message names the address, and all is as
-   *     before
+   * @return the listeners to pass to {@link #end}, because their name was removed or their protocol
+   *     changed; the name may be in use again, with other security, before they are closed
+   * @throws IOException if a port cannot be bound; the message names the address, and the listeners
+   *     are unchanged
    */
   List<KafkaListener> change(ListenerSettings then) throws IOException {
     Places before = places;
@@ -220,15 +223,21 @@ final class Listeners implements AutoCloseable {
     for (KafkaListener listener : gone.values()) {
       listener.stopListening();
       left.add(listener);
-      log.info("listener left name={} address={}", listener.name(), listener.address());
+      log.info(
+          "Listener stopped accepting connections listener={} address={}",
+          listener.name(),
+          listener.address());
     }
     if (closed) {
-      close(); // it was too late
+      close(); // closed concurrently, so close the new listeners too
     }
     return left.stream().filter(old -> !before.settings.keeps(old.name(), then)).toList();
   }
 
-  /** The same port of another interface, or under another name, cannot be had twice. */
+  /**
+   * Returns whether a new listener needs this port. It cannot be bound twice, even on another
+   * interface or under another name.
+   */
   private static boolean isWanted(
       int port, ListenerSettings then, Map<Endpoint, KafkaListener> stay) {
     return then.listeners().stream()
@@ -246,13 +255,19 @@ final class Listeners implements AutoCloseable {
             again.accept();
           } catch (IOException e) {
             open.remove(endpoint);
-            log.error("listener lost name={}: {}", endpoint.name(), e.getMessage());
+            log.error(
+                "Failed to rebind listener {} after a failed reconfiguration: {}",
+                endpoint.name(),
+                e.getMessage());
           }
         });
     places = new Places(before.settings, open, before.advertised);
   }
 
-  /** End the connections of these listeners, and forget those that have none any more. */
+  /**
+   * Closes the given listeners with their connections, and any retired listener that has no
+   * connections left.
+   */
   void end(List<KafkaListener> removed) {
     List<KafkaListener> done =
         left.stream()
@@ -263,10 +278,10 @@ final class Listeners implements AutoCloseable {
   }
 
   /**
-   * Whether the ports of these settings could be had, but for those that the broker has already.
-   * From any thread that may wait for name servers.
+   * Checks that the ports in the config can be bound, except those that the broker already holds.
+   * Callable from any thread that may block on DNS.
    *
-   * @throws IOException when one cannot; its message names the address
+   * @throws IOException if a port cannot be bound; the message names the address
    */
   void tryOut(ListenerSettings then) throws IOException {
     Places now = places;
@@ -307,17 +322,17 @@ final class Listeners implements AutoCloseable {
     return 0;
   }
 
-  /** The settings that count. */
+  /** Returns the listener config that is currently in effect. */
   ListenerSettings settings() {
     return places.settings;
   }
 
-  /** What the broker says of itself in its registration. */
+  /** Returns the endpoints that the broker publishes in its registration. */
   List<BrokerEndpoint> advertised() {
     return places.advertised;
   }
 
-  /** Where a listener listens. */
+  /** Returns the bound address of the listener at the given index. */
   InetSocketAddress address(int index) {
     return List.copyOf(places.open.values()).get(index).address();
   }

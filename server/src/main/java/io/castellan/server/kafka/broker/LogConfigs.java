@@ -11,17 +11,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the logs of a topic go by: what its znode says, above the broker's configuration. Any
- * thread.
+ * Resolves a topic's log config: the overrides in its znode on top of the broker's defaults.
+ * Thread-safe.
  */
 final class LogConfigs {
   private static final Logger log = LoggerFactory.getLogger(LogConfigs.class);
 
   /**
-   * What was worked out of what.
+   * A resolved config and the inputs that produced it.
    *
-   * @param topic the only one that it holds for, since something was wrong that had to be told;
-   *     null if it holds for all with the same settings
+   * @param topic the only topic that the entry applies to, if an invalid value was logged for it;
+   *     null if it applies to any topic with the same overrides
    */
   private record Made(
       @Nullable String topic, Map<String, String> stored, Settings broker, LogConfig config) {
@@ -30,14 +30,17 @@ final class LogConfigs {
     }
   }
 
-  /** The partitions of a topic ask one after the other, and most topics have no settings. */
+  /**
+   * One cache entry is enough: a topic's partitions are resolved consecutively, and most topics
+   * have no overrides.
+   */
   private volatile @Nullable Made last;
 
   /**
-   * The settings of a topic. A value that cannot be used is told and passed over by itself: without
-   * the others, such as an unlimited retention, records could go that were meant to stay.
+   * Returns a topic's log config. An invalid value is logged and skipped on its own, because
+   * dropping the other overrides, such as unlimited retention, could delete records.
    *
-   * @param stored the topic's own settings, as its znode has them
+   * @param stored the overrides from the topic's znode
    */
   LogConfig of(String topic, Map<String, String> stored, Settings broker) {
     Made known = last;
@@ -47,7 +50,7 @@ final class LogConfigs {
     List<String> problems = new ArrayList<>();
     Map<String, String> usable = TopicConfig.usable(stored, problems::add);
     for (String problem : problems) {
-      log.error("topic setting not usable, passed over topic={} reason={}", topic, problem);
+      log.error("Skipping invalid topic config topic={} reason={}", topic, problem);
     }
     LogConfig config = LogConfig.of(TopicConfig.of(usable, broker));
     last = new Made(problems.isEmpty() ? null : topic, Map.copyOf(stored), broker, config);

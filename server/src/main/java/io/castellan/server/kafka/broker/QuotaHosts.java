@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who the hosts are that have limits of connections by their names. The name service is asked
- * whenever such limits are set, and every minute while it does not know one of them: it may come up
- * after the broker. Those of {@code max.connections.per.ip.overrides} are found by {@link
- * HostLimits}, before the first connection is taken. Owned by a lane.
+ * Resolves the host names that have connection quotas. Names are resolved whenever these quotas
+ * change, and again every minute while one fails to resolve, because DNS may come up after the
+ * broker. The hosts in {@code max.connections.per.ip.overrides} are resolved by {@link HostLimits}
+ * instead, before the first connection is accepted. Owned by a lane.
  */
 final class QuotaHosts {
   static final int AGAIN_MS = 60_000;
@@ -34,16 +34,15 @@ final class QuotaHosts {
   private Map<InetAddress, String> known = Map.of();
   private int changes;
 
-  /**
-   * @param quotas told who they are
-   */
   QuotaHosts(ClientQuotas quotas, Lane lane) {
     this(quotas, lane, SlowTasks.names(), InetAddress::getAllByName);
   }
 
   /**
-   * @param quotas told who they are
-   * @param patient runs what may wait for the name service
+   * Creates a resolver.
+   *
+   * @param quotas receives the resolved addresses
+   * @param patient runs the blocking DNS lookups
    */
   QuotaHosts(ClientQuotas quotas, Lane lane, Executor patient, HostLimits.Lookup lookup) {
     this.quotas = quotas;
@@ -52,7 +51,10 @@ final class QuotaHosts {
     this.lookup = lookup;
   }
 
-  /** Limits have been set for these hosts, perhaps the same as before. Any thread. */
+  /**
+   * Sets the hosts that have quotas and resolves them, even if they are unchanged. Callable from
+   * any thread.
+   */
   void onLimits(Set<String> limited) {
     lane.execute(
         () -> {
@@ -63,7 +65,7 @@ final class QuotaHosts {
 
   private void ask(int change) {
     if (change != changes) {
-      return; // asked since, for others
+      return; // superseded by a newer set of hosts
     }
     Set<String> asked = hosts;
     patient.execute(
@@ -79,7 +81,7 @@ final class QuotaHosts {
       try {
         found.put(host, List.of(lookup.addresses(host)));
       } catch (UnknownHostException e) {
-        // told of by who misses it
+        // logged when the result is applied
       }
     }
     return found;
@@ -90,7 +92,7 @@ final class QuotaHosts {
       return;
     }
     Map<InetAddress, String> now = new HashMap<>(known);
-    // Who cannot be found for the moment has not moved.
+    // A host that temporarily fails to resolve keeps its previous addresses.
     now.values().removeIf(host -> !hosts.contains(host) || found.containsKey(host));
     found.forEach((host, addresses) -> addresses.forEach(address -> now.put(address, host)));
     known = Map.copyOf(now);
@@ -101,7 +103,8 @@ final class QuotaHosts {
     if (!without.isEmpty()) {
       if (!without.equals(missing)) {
         log.warn(
-            "limits of connections: hosts not known, asked for every minute hosts={}", without);
+            "Cannot resolve hosts that have connection quotas; retrying every minute hosts={}",
+            without);
       }
       lane.schedule(AGAIN_MS, () -> ask(change));
     }

@@ -12,11 +12,16 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The limits of clients as the cluster has them, for this broker's connections to be held to. */
+/**
+ * Loads client quotas from server.properties and the cluster image into the broker's quota manager.
+ */
 final class Quotas {
   private Quotas() {}
 
-  /** The limits of server.properties, until those of the cluster are known. */
+  /**
+   * Creates the quota manager with the defaults from server.properties, which apply until the
+   * cluster's quotas are loaded.
+   */
   static ClientQuotas of(ClientSettings settings, Clock clock) {
     Map<QuotaKey, Double> fallback = new EnumMap<>(QuotaKey.class);
     if (settings.producerByteRate() < Long.MAX_VALUE) {
@@ -36,9 +41,9 @@ final class Quotas {
   }
 
   /**
-   * The cluster has changed.
+   * Applies the quota changes in a new cluster image.
    *
-   * @param hosts told when limits of connections have been set
+   * @param hosts notified when the IP quotas change
    */
   static void onImage(
       ClientQuotas quotas, ClusterImage before, ClusterImage after, QuotaHosts hosts) {
@@ -59,7 +64,7 @@ final class Quotas {
     return own;
   }
 
-  /** All limits that the cluster has. */
+  /** Returns all client quotas in the cluster image. */
   static QuotaRules rules(ClusterImage image) {
     Map<String, Map<String, String>> configs = new HashMap<>(image.entityConfigs());
     image.userConfigs().forEach((user, own) -> configs.put("users/" + EntityName.write(user), own));

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the topics that regular expressions stand for: one expression after another, so that only
- * one takes memory, and in slices, so that whoever shares the executor never waits for long. A
- * search that takes too long ends with the expressions that are done; for the others it is asked
+ * Resolves regex subscriptions to topic names. Expressions are compiled one at a time to bound
+ * memory, and matched in time slices so that other tasks on the executor are not starved. A search
+ * that exceeds its time budget returns the finished expressions, and the group requests the rest
  * again.
  */
 final class RegexSearch implements TopicSearch {
@@ -29,7 +29,7 @@ final class RegexSearch implements TopicSearch {
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A slice that takes longer was not running for the rest of it, and that does not count. */
+  /** Maximum time charged for one slice. A longer slice means that the thread was paused. */
   private static final long LONGEST_SLICE_NANOS = 10 * SLICE_NANOS;
 
   private final Executor executor;
@@ -37,10 +37,12 @@ final class RegexSearch implements TopicSearch {
   private final Found found;
   private final LongSupplier nanoClock;
 
-  /** Takes what was found to the group that asked. */
+  /** Delivers the result of a search to the group that requested it. */
   interface Found {
     /**
-     * @param topics by expression, in order; without expressions that the search did not finish
+     * Accepts a result.
+     *
+     * @param topics the sorted matching topics by expression; unfinished expressions are absent
      */
     void accept(String groupId, Map<String, List<String>> topics);
   }
@@ -63,7 +65,7 @@ final class RegexSearch implements TopicSearch {
     executor.execute(() -> new Search(groupId, regexes, visible).goOn());
   }
 
-  /** One search; on the executor. */
+  /** The state of one search. Runs on the executor. */
   private final class Search {
     private final String groupId;
     private final Predicate<String> visible;
@@ -72,15 +74,15 @@ final class RegexSearch implements TopicSearch {
     private final Map<String, List<String>> topics = new HashMap<>();
     private long spentNanos;
 
-    /** The present expression; null before the first one. */
+    /** The current expression, or null before the first one. */
     private @Nullable String regex;
 
     private @Nullable ClientPattern pattern;
 
-    /** Its topics as far as they were looked at. */
+    /** The topics that have matched the current expression so far. */
     private List<String> matching = List.of();
 
-    /** The name that is next for the present expression. */
+    /** The index of the next topic name to match against the current expression. */
     private int next;
 
     Search(String groupId, Collection<String> regexes, Predicate<String> visible) {
@@ -105,7 +107,8 @@ final class RegexSearch implements TopicSearch {
       }
       if (more) {
         log.warn(
-            "search for topics interrupted group={} at={} finished={} topics={} ms={}",
+            "Resolving regex subscriptions exceeded its time budget and will be retried group={}"
+                + " regex={} finishedRegexes={} topics={} ms={}",
             groupId,
             regex,
             topics.size(),
@@ -115,7 +118,10 @@ final class RegexSearch implements TopicSearch {
       found.accept(groupId, topics);
     }
 
-    /** Looks at one name, or takes the next expression; false when all is done. */
+    /**
+     * Matches one topic name or advances to the next expression. Returns false when the search is
+     * complete.
+     */
     private boolean step() {
       ClientPattern present = pattern;
       if (present != null && next < names.size()) {
@@ -133,7 +139,8 @@ final class RegexSearch implements TopicSearch {
       }
       regex = regexes.next();
       matching = new ArrayList<>();
-      pattern = ClientPattern.compile(regex); // one that another broker let in may be none
+      // null if another broker accepted an expression that is invalid here
+      pattern = ClientPattern.compile(regex);
       next = 0;
       return true;
     }

@@ -23,7 +23,10 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What this broker's partitions have to do with those of other brokers, put together. */
+/**
+ * Creates and wires the replica fetchers, replication throttles and ISR dependencies of this
+ * broker.
+ */
 final class Replication implements AutoCloseable {
   private final BrokerConfig config;
   private final ClusterMember member;
@@ -34,7 +37,9 @@ final class Replication implements AutoCloseable {
   private final ReplicationCounts counts;
 
   /**
-   * @param member knows the other brokers; identified
+   * Creates the replica fetchers.
+   *
+   * @param member provides the cluster metadata; its broker ID must already be known
    */
   Replication(BrokerConfig config, ClusterMember member, Transport transport, Codecs codecs) {
     this.config = config;
@@ -67,12 +72,12 @@ final class Replication implements AutoCloseable {
             member::brokerEpoch);
   }
 
-  /** The broker's settings have changed: there may be more connections to each leader, or fewer. */
+  /** Applies a dynamic change to {@code num.replica.fetchers}. */
   void onSettings(Settings now) {
     fetchers.spread(now.getInt("num.replica.fetchers"));
   }
 
-  /** What holds back leaders here, or followers. */
+  /** Returns the replication throttle for the {@code leader} or {@code follower} side. */
   ReplicationThrottle throttle(String side) {
     return new ReplicationThrottle(
         new ThrottleRules(member::image, member.brokerId(), side),
@@ -81,24 +86,27 @@ final class Replication implements AutoCloseable {
         Clock.SYSTEM);
   }
 
-  /** How much the moves between this broker's log directories may copy in a second. */
+  /** Returns the rate limit for moving replicas between this broker's log directories. */
   long moveBytesPerSecond() {
     return ThrottleRules.rate(
         member.image(), member.brokerId(), "replica.alter.log.dirs.io.max.bytes.per.second");
   }
 
-  /** How it goes. */
+  /** Returns the replication counters. */
   ReplicationCounts counts() {
     return counts;
   }
 
-  /** What the partitions go by. */
+  /** Returns the config and services that partitions need for replication. */
   ReplicaTerms terms() {
     return new ReplicaTerms(
         config.replication().lagTimeMs(), members(), member.isrRequests(), fetchers, counts);
   }
 
-  /** A broker that is registered anew is another one than the one that fetched before (KIP-903). */
+  /**
+   * Returns the liveness check for followers. A broker that has registered again has a new epoch,
+   * and its earlier fetches no longer count (KIP-903).
+   */
   private Membership members() {
     return (brokerId, brokerEpoch) -> {
       BrokerImage broker = member.image().broker(brokerId);
@@ -117,9 +125,9 @@ final class Replication implements AutoCloseable {
   }
 
   /**
-   * Have others lead, and do not follow them. They would ask for this broker to be in sync again,
-   * and if that request is lost, as it is when the controller stops, commit nothing for {@code
-   * replica.lag.time.max.ms}.
+   * Stops the fetchers and hands leadership to other brokers. If this broker kept fetching, the new
+   * leaders would ask to add it back to the ISR. If that request were lost, as happens when the
+   * controller stops, they could commit nothing for {@code replica.lag.time.max.ms}.
    *
    * @return see {@link ClusterMember#relinquish}
    */

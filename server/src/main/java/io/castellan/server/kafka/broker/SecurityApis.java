@@ -13,11 +13,10 @@ import io.castellan.server.kafka.handler.DescribeUserScramCredentialsHandler;
 import io.castellan.server.kafka.handler.SaslAuthenticateHandler;
 import io.castellan.server.kafka.handler.SaslHandshakeHandler;
 
-/** What is answered about users: who one is, and what one may do. */
+/** Registers the handlers for SASL authentication, SCRAM credentials, client quotas and ACLs. */
 final class SecurityApis {
   private SecurityApis() {}
 
-  /** Adds it to what is served. */
   static void serve(ApiTable table, ClusterMember member, AclStore accessRules) {
     table.serve(new SaslHandshakeHandler());
     table.serve(new SaslAuthenticateHandler());

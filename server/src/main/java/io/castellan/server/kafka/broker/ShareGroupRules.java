@@ -8,7 +8,7 @@ import io.castellan.server.kafka.share.ShareSettings;
 import io.castellan.server.kafka.sharehost.DeadLetterTopics;
 import java.util.function.Supplier;
 
-/** What holds for share groups. Any thread. */
+/** Provides the effective config of share groups. Thread-safe. */
 final class ShareGroupRules {
   private final Supplier<Settings> broker;
   private final GroupRules<Rules> rules;
@@ -21,22 +21,22 @@ final class ShareGroupRules {
     this.rules = new GroupRules<>(broker, cluster, ShareGroupRules::read);
   }
 
-  /** For its records. */
+  /** Returns the group's record delivery config. */
   ShareSettings records(String groupId) {
     return rules.of(groupId).records;
   }
 
-  /** For those of its records that it gives up. */
+  /** Returns the group's dead-letter queue config. */
   DeadLetterTopics.Wish deadLetters(String groupId) {
     return rules.of(groupId).deadLetters;
   }
 
-  /** For the topics that such records of any group go to. */
+  /** Returns the broker-wide config for dead-letter topics. */
   DeadLetterSettings deadLetterTopics() {
     return DeadLetterSettings.of(broker.get());
   }
 
-  /** For its members. */
+  /** Returns the group's session timeout and heartbeat interval. */
   MemberTimes members(String groupId) {
     return rules.of(groupId).members;
   }

@@ -55,8 +55,8 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
- * Share groups, put together: the leaders of their partitions, and the coordinator of what they
- * have done. Who their members are is the group coordinator's business.
+ * Creates and wires the share partition manager and the share coordinator. Share group membership
+ * is handled by the group coordinator.
  */
 final class Shares implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MS = 10_000;
@@ -74,11 +74,13 @@ final class Shares implements AutoCloseable {
   private final ShareLeaders leaders;
 
   /**
-   * @param lanes that the shards are spread over
-   * @param loader reads logs while clients wait
-   * @param upkeep begins to shorten them
-   * @param rules what holds for each group
-   * @param ownLanes for the leaders, not started; closed with this
+   * Creates the share group components.
+   *
+   * @param lanes the lanes that run the shards
+   * @param loader loads coordinator partitions while clients wait
+   * @param upkeep schedules the pruning of the state topic
+   * @param rules provides each group's config
+   * @param ownLanes the lanes for share partitions, not yet started; closed with this object
    */
   Shares(
       BrokerConfig config,
@@ -169,9 +171,10 @@ final class Shares implements AutoCloseable {
   }
 
   /**
-   * Serve the requests of share groups, if there are to be any, and of brokers about their state.
+   * Registers the share state handlers and, if share groups are enabled, the client-facing
+   * handlers.
    *
-   * @param groups has their members
+   * @param groups the group coordinator shards, which hold the members
    */
   void serve(ApiTable table, KeyedShards<GroupShard> groups, Traffic traffic) {
     if (config.shareGroups().served()) {
@@ -199,7 +202,7 @@ final class Shares implements AutoCloseable {
     table.serve(new DeleteShareGroupOffsetsHandler(groups, member::image, store));
   }
 
-  /** The groups' state, wherever it is. */
+  /** Returns access to share group state, on this broker or another. */
   StateStore store() {
     return store;
   }
@@ -210,7 +213,6 @@ final class Shares implements AutoCloseable {
     links.retain(liveBrokers);
   }
 
-  /** Runs the shards. */
   ShardRuntime<ShareStateShard> runtime() {
     return runtime;
   }

@@ -15,7 +15,7 @@ import io.castellan.server.kafka.handler.StreamsGroupTopologyDescriptionUpdateHa
 import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.function.Supplier;
 
-/** Groups of streams applications, put together. */
+/** Creates and wires the support for Kafka Streams groups (KIP-1071). */
 final class StreamsGroups {
   private final boolean served;
   private final GroupRules<StreamsSettings> rules;
@@ -41,12 +41,11 @@ final class StreamsGroups {
         group.getList("streams.rack.aware.assignment.tags"));
   }
 
-  /** Makes them. */
   ModernGroup.Factory factory() {
     return (groupId, seat) -> new StreamsGroup(groupId, seat, rules::of, cluster);
   }
 
-  /** Serve their requests. */
+  /** Registers the streams group handlers if streams groups are enabled. */
   void serve(ApiTable table, KeyedShards<GroupShard> shards, InternalTopics internalTopics) {
     if (served) {
       table.serve(new StreamsGroupHeartbeatHandler(shards, internalTopics));

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The throttles of replication as {@code kafka-reassign-partitions.sh --throttle} sets them: a rate
- * among the settings of brokers, and the replicas that it is for among those of topics. Any thread.
+ * Reads the replication throttles that {@code kafka-reassign-partitions.sh --throttle} sets: a rate
+ * in the broker config and the throttled replicas in the topic config. Thread-safe.
  *
- * <p>The tool names each replica of a topic in one setting, and every fetch asks for each partition
- * that lags: so the setting is taken apart once, and again when any topic's settings change.
+ * <p>The tool lists all replicas of a topic in one value, and every fetch checks each lagging
+ * partition, so the value is parsed once and cached until any topic config changes.
  */
 final class ThrottleRules implements ReplicationThrottle.Rules {
   private static final String ALL = "*";
@@ -28,13 +28,15 @@ final class ThrottleRules implements ReplicationThrottle.Rules {
   private volatile Known known = new Known(Map.of(), new ConcurrentHashMap<>());
 
   /**
-   * What was read of some settings.
+   * The parsed form of one version of the topic configs.
    *
-   * @param held partitions whose replicas here are held back, or {@link #ALL}, by topic
+   * @param held the partitions that are throttled on this broker, or {@link #ALL}, by topic
    */
   private record Known(Map<String, Map<String, String>> configs, Map<String, Set<String>> held) {}
 
   /**
+   * Creates the throttle config of one side.
+   *
    * @param side {@code leader} or {@code follower}
    */
   ThrottleRules(Supplier<ClusterImage> image, int brokerId, String side) {
@@ -48,7 +50,10 @@ final class ThrottleRules implements ReplicationThrottle.Rules {
     return rate(image.get(), brokerId, side + ".replication.throttled.rate");
   }
 
-  /** A rate as a broker's settings have it; {@link Long#MAX_VALUE} if they do not. */
+  /**
+   * Returns a rate from the broker's dynamic config, or {@link Long#MAX_VALUE} if it is unset or
+   * invalid.
+   */
   static long rate(ClusterImage now, int brokerId, String key) {
     String rate = now.brokerConfig(String.valueOf(brokerId)).get(key);
     if (rate == null) {

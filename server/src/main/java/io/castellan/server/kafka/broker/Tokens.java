@@ -24,12 +24,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Delegation tokens, put together. Logins are for any thread. */
+/**
+ * Authenticates delegation tokens, expires them, and registers their handlers (KIP-48). Token
+ * lookups are thread-safe.
+ */
 final class Tokens implements TokenLogins {
   private static final Logger log = LoggerFactory.getLogger(Tokens.class);
   private static final int SALT_BYTES = 16;
 
-  /** As few as SCRAM allows: nobody guesses a secret of 64 bytes. */
+  /** The minimum that SCRAM allows, which is enough because a 64-byte secret cannot be guessed. */
   private static final int ITERATIONS = 4096;
 
   private final TokenSettings settings;
@@ -48,7 +51,7 @@ final class Tokens implements TokenLogins {
     this.clock = clock;
   }
 
-  /** Answer what is asked about tokens. */
+  /** Registers the delegation token handlers. */
   void serve(ApiTable table, ClusterMember member) {
     TokenDesk desk = new TokenDesk(settings, secrets, member, clock);
     table.serve(new CreateDelegationTokenHandler(desk));
@@ -58,10 +61,11 @@ final class Tokens implements TokenLogins {
   }
 
   /**
-   * Follow the cluster's tokens, and end them in time while this broker is the controller.
+   * Starts watching the cluster's tokens, and removes expired ones while this broker is the
+   * controller.
    *
-   * @param lane looks for those that have ended
-   * @return completes when all are known
+   * @param lane runs the expiry check
+   * @return a future that completes when all tokens are loaded
    */
   CompletableFuture<Void> follow(ClusterMember member, Lane lane) {
     if (secrets == null) {
@@ -81,7 +85,11 @@ final class Tokens implements TokenLogins {
               .tokens()
               .remove(
                   token.id(),
-                  error -> log.info("delegation token over id={} error={}", token.id(), error));
+                  error ->
+                      log.info(
+                          "Removing expired delegation token tokenId={} error={}",
+                          token.id(),
+                          error));
         }
       }
     }
@@ -100,7 +108,7 @@ final class Tokens implements TokenLogins {
     String password = secrets.password(token);
     return new TokenLogin(
         token.owner().name(),
-        // Made once, as that takes some milliseconds.
+        // Cached, because deriving the credential takes milliseconds.
         credentials.computeIfAbsent(new Login(tokenId, hash), login -> credential(hash, password)),
         token.expiryMs() - nowMs);
   }

@@ -32,7 +32,7 @@ import io.castellan.server.lane.LaneGroup;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** The coordinator of transactions, put together. */
+/** Creates and wires the transaction coordinator. */
 final class Transactions {
   private final ShardRuntime<TxnShard> runtime;
   private final KeyedShards<TxnShard> shards;
@@ -40,11 +40,13 @@ final class Transactions {
   private final BrokerConfig config;
 
   /**
-   * @param lanes that the shards are spread over
-   * @param loader reads logs while clients wait
-   * @param partitions that may get markers
-   * @param appender writes those of partitions that are led here
-   * @param peers take the others to their leaders
+   * Creates the transaction coordinator.
+   *
+   * @param lanes the lanes that run the shards
+   * @param loader loads coordinator partitions while clients wait
+   * @param partitions this broker's partitions
+   * @param appender writes markers to the partitions that this broker leads
+   * @param peers send the other markers to their partition leaders
    */
   Transactions(
       BrokerConfig config,
@@ -85,12 +87,15 @@ final class Transactions {
         new KeyedShards<>(runtime, () -> Groups.partitionCount(cluster.get(), TxnTopic.NAME));
   }
 
-  /** Whether the cluster has agreed on what all of its brokers can read. */
+  /**
+   * Returns whether {@code transaction.version} is finalized, so that all brokers can read the
+   * newer record format.
+   */
   private boolean hasVersion() {
     return cluster.get().features().levels().containsKey(ClusterFeatures.TRANSACTION_VERSION);
   }
 
-  /** The partitions of the transactions' topic. */
+  /** Returns the log that stores the coordinator's records in {@code __transaction_state}. */
   static ShardLog log(BrokerConfig config, PartitionTable partitions, int timeoutMs) {
     return new PartitionShardLog(
         TxnTopic.NAME,
@@ -100,12 +105,12 @@ final class Transactions {
         config.transactions().loadBufferBytes());
   }
 
-  /** Where requests find a transactional id. */
+  /** Returns the router from a transactional ID to its shard. */
   KeyedShards<TxnShard> shards() {
     return shards;
   }
 
-  /** Serve the requests of producers. */
+  /** Registers the handlers of the transaction APIs. */
   void serve(ApiTable table, ProducerIds ids) {
     table.serve(new InitProducerIdHandler(ids, shards, config.transactions().maxTimeoutMs()));
     table.serve(new AddPartitionsToTxnHandler(shards, cluster));
@@ -120,7 +125,6 @@ final class Transactions {
     return count == 0 ? config.offsets().partitionCount() : count;
   }
 
-  /** Runs the shards. */
   ShardRuntime<TxnShard> runtime() {
     return runtime;
   }

@@ -11,20 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the cluster keeps of the passwords of SCRAM, as of now. They are read before the listeners
- * accept. For any thread.
+ * Looks up users' SCRAM credentials in the current cluster image. The credentials are loaded before
+ * the listeners accept connections. Thread-safe.
  */
 final class UserCredentials {
   private static final Logger log = LoggerFactory.getLogger(UserCredentials.class);
 
   private volatile @Nullable Supplier<ClusterImage> image;
 
-  /** From now on, go by this. */
   void follow(Supplier<ClusterImage> cluster) {
     image = cluster;
   }
 
-  /** Finds the credential of a user for one mechanism. */
+  /** Returns a function that finds a user's credential for one mechanism. */
   Function<String, @Nullable ScramCredential> of(ScramHash hash) {
     return user -> {
       Supplier<ClusterImage> known = image;
@@ -34,7 +33,11 @@ final class UserCredentials {
       try {
         return text == null ? null : ScramCredential.parse(text);
       } catch (IllegalArgumentException e) {
-        log.error("credential not usable user={} reason={}", user, e.getMessage());
+        log.error(
+            "Invalid SCRAM credential in ZooKeeper; set it again with kafka-configs.sh user={}"
+                + " reason={}",
+            user,
+            e.getMessage());
         return null;
       }
     };

@@ -1,8 +1,9 @@
 /**
- * Puts the broker together: the only package of the broker world that sees all the others.
+ * Assembles the broker from its components. This is the only Kafka package that depends on all the
+ * others.
  *
- * <p>It is apart from {@code kafka}, the front door, because the handlers import that one and this
- * one imports the handlers.
+ * <p>It is separate from the network layer to avoid a package cycle: the handlers import the
+ * network layer, and this package imports the handlers.
  */
 @NullMarked
 package io.castellan.server.kafka.broker;

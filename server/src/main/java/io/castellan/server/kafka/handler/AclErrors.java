@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-/** What stock says where access rules are asked for and there are none. */
+/** Apache Kafka's error message for ACL requests when no authorizer is configured. */
 final class AclErrors {
   static final String NO_AUTHORIZER = "No Authorizer is configured on the broker";
 

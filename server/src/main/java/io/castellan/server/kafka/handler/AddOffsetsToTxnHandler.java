@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.function.IntSupplier;
 
 /**
- * Adds a group's offsets to a producer's transaction: the partition of {@code __consumer_offsets}
- * that they are kept in (KIP-98).
+ * Handles AddOffsetsToTxn: adds the group's {@code __consumer_offsets} partition to a producer's
+ * transaction (KIP-98).
  *
- * <p>Versions 0 to 4. 2: {@code PRODUCER_FENCED}.
+ * <p>Versions 0 to 4. Version 2 adds {@code PRODUCER_FENCED}.
  */
 public final class AddOffsetsToTxnHandler
     implements Handler<AddOffsetsToTxn.Request, AddOffsetsToTxn.Response> {
@@ -29,9 +29,10 @@ public final class AddOffsetsToTxnHandler
   private final IntSupplier offsetsPartitions;
 
   /**
-   * Answers from the shards of this broker.
+   * Creates the handler.
    *
-   * @param offsetsPartitions how many partitions {@code __consumer_offsets} has, or will have
+   * @param offsetsPartitions supplies the partition count that {@code __consumer_offsets} has, or
+   *     will have once created
    */
   public AddOffsetsToTxnHandler(KeyedShards<TxnShard> transactions, IntSupplier offsetsPartitions) {
     this.transactions = transactions;

@@ -26,13 +26,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Adds partitions to a producer's transaction, which begins with the first (KIP-98). One partition
- * that does not exist keeps all others out.
+ * Handles AddPartitionsToTxn: adds partitions to a producer's transaction, which starts with the
+ * first one (KIP-98). If any partition does not exist, none is added.
  *
- * <p>Versions 0 to 5. 2: {@code PRODUCER_FENCED}. From 4 on leaders of partitions ask, for several
- * transactions at once, and may ask only whether a partition belongs to one; what they add belongs
- * to a transaction whose end raises the producer's epoch (KIP-890). 5 says by {@code
- * TRANSACTION_ABORTABLE} that a partition does not belong to it.
+ * <p>Versions 0 to 5. Version 2 adds {@code PRODUCER_FENCED}. From version 4 the request comes from
+ * partition leaders, covers several transactions, and may only verify that a partition is in one; a
+ * transaction that they add to bumps the producer epoch when it ends (KIP-890). Version 5 returns
+ * {@code TRANSACTION_ABORTABLE} for a partition that is not in the transaction.
  */
 public final class AddPartitionsToTxnHandler
     implements Handler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {
@@ -43,7 +43,6 @@ public final class AddPartitionsToTxnHandler
   private final KeyedShards<TxnShard> transactions;
   private final Supplier<ClusterImage> cluster;
 
-  /** Answers from the shards of this broker. */
   public AddPartitionsToTxnHandler(
       KeyedShards<TxnShard> transactions, Supplier<ClusterImage> cluster) {
     this.transactions = transactions;
@@ -106,7 +105,7 @@ public final class AddPartitionsToTxnHandler
       answer.accept(all.apply(ErrorCode.INVALID_REQUEST));
       return;
     }
-    // From version 4 on other brokers ask.
+    // From version 4 on, only brokers send this request.
     if (version >= BATCHED_SINCE && !context.mayInCluster(Operation.CLUSTER_ACTION)) {
       answer.accept(all.apply(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
@@ -129,7 +128,7 @@ public final class AddPartitionsToTxnHandler
     List<TopicPartition> partitions = partitions(asked);
     Set<String> denied = new HashSet<>();
     for (Topic topic : asked.topics()) {
-      // The brokers that ask from version 4 on have looked at this themselves.
+      // From version 4 on, the sending broker has already authorized the producer.
       if (version < BATCHED_SINCE && !context.mayWithTopic(Operation.WRITE, topic.name())) {
         denied.add(topic.name());
       }
@@ -165,7 +164,10 @@ public final class AddPartitionsToTxnHandler
         });
   }
 
-  /** What is wrong with a partition of a request that is not carried out because of some. */
+  /**
+   * Returns a partition's error when the request fails because some partition is unauthorized or
+   * unknown.
+   */
   private static ErrorCode obstacle(
       ClusterImage image, Set<String> denied, TopicPartition partition) {
     if (denied.contains(partition.topic())) {

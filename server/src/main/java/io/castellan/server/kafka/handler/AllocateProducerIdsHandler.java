@@ -10,18 +10,16 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.controller.ClusterMember;
 
 /**
- * Brokers get their blocks of producer ids from the controller (KIP-730). Version 0.
+ * Handles AllocateProducerIds: the controller gives a broker a block of producer IDs (KIP-730).
+ * Version 0.
  *
- * <p>Those before 3.0 take theirs from ZooKeeper themselves, and so do ours while no controller
- * answers: both ways write the same znode under the same condition.
+ * <p>Brokers older than 3.0 reserve their blocks directly in ZooKeeper, as Castellan does while no
+ * controller responds. Both paths use the same conditional write to the same znode.
  */
 public final class AllocateProducerIdsHandler
     implements Handler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public AllocateProducerIdsHandler(ClusterMember member) {
     this.member = member;
   }

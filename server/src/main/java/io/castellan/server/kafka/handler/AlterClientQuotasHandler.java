@@ -33,14 +33,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * AlterClientQuotas: sets and removes limits of users, clients and addresses (KIP-546, KIP-612); a
- * host's name stands for its addresses. Versions 0 and 1, which answer alike. Any broker does it.
+ * Handles AlterClientQuotas: sets and removes quotas of users, client IDs and IP addresses
+ * (KIP-546, KIP-612). A host name applies to all of its addresses. Any broker can handle the
+ * request.
+ *
+ * <p>Versions 0 and 1 behave the same.
  */
 public final class AlterClientQuotasHandler
     implements Handler<Request, AlterClientQuotas.Response> {
   private final ClusterMember member;
 
-  /** Changes them through this member. */
   public AlterClientQuotasHandler(ClusterMember member) {
     this.member = member;
   }
@@ -88,7 +90,10 @@ public final class AlterClientQuotasHandler
     }
   }
 
-  /** Each entity once, with its operations in order: concurrent changes of one would collide. */
+  /**
+   * Merges the entries of each entity, keeping the order of operations, because concurrent writes
+   * to one entity would conflict.
+   */
   private static List<Request.EntryData> merged(List<Request.EntryData> entries) {
     Map<String, Request.EntryData> byEntity = new LinkedHashMap<>();
     for (Request.EntryData entry : entries) {
@@ -135,7 +140,7 @@ public final class AlterClientQuotasHandler
             change.apply(before -> QuotaChange.apply(entity, before, changes), validateOnly, done);
     String address = parts.get(QuotaFilter.ADDRESS);
     boolean sets = changes.values().stream().anyMatch(Objects::nonNull);
-    // What is set for a host can be removed when there is none of that name any more.
+    // A host's quota can be removed even if its name no longer resolves.
     if (address != null && !QuotaRules.isAddress(address) && sets) {
       SlowTasks.names().execute(() -> applyIfKnown(address, apply, done));
     } else {

@@ -17,19 +17,21 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Replaces all settings of topics: what is not named has its default again (KIP-133; deprecated,
- * but what tools up to 2.2 send).
+ * Handles AlterConfigs: replaces a resource's whole config, so that omitted keys revert to their
+ * defaults (KIP-133). The API is deprecated, but tools up to Kafka 2.2 use it.
  *
- * <p>Versions 0 to 2, which answer alike. See {@link ConfigAlteration} for brokers.
+ * <p>Versions 0 to 2 behave the same. See {@link ConfigAlteration} for broker configs.
  */
 public final class AlterConfigsHandler
     implements Handler<AlterConfigs.Request, AlterConfigs.Response> {
   private final ConfigAlteration alteration;
 
   /**
-   * @param member writes settings
-   * @param config what topics inherit
-   * @param trial of other listeners
+   * Creates the handler.
+   *
+   * @param member writes the configs
+   * @param config provides the defaults that topics inherit
+   * @param trial validates listener changes
    */
   public AlterConfigsHandler(ClusterMember member, BrokerConfig config, ListenerTrial trial) {
     this.alteration = new ConfigAlteration(member, config, trial);

@@ -27,11 +27,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaders ask their controller for another ISR (KIP-497).
+ * Handles AlterPartition: a partition leader asks the controller to change the ISR (KIP-497).
  *
- * <p>Versions 0 to 3. 1: whether the leader is recovering. 2: topics by id, and {@code
- * INELIGIBLE_REPLICA}. 3: the epochs that the members fetch under, which are compared here
- * (KIP-903).
+ * <p>Versions 0 to 3. Version 1 adds the leader recovery state. Version 2 adds topic IDs and {@code
+ * INELIGIBLE_REPLICA}. Version 3 adds the broker epochs of the ISR members, which the controller
+ * checks (KIP-903).
  */
 public final class AlterPartitionHandler
     implements Handler<AlterPartition.Request, AlterPartition.Response> {
@@ -40,9 +40,6 @@ public final class AlterPartitionHandler
 
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public AlterPartitionHandler(ClusterMember member) {
     this.member = member;
   }
@@ -117,7 +114,8 @@ public final class AlterPartitionHandler
         } else if (asks.putIfAbsent(
                 ask, verdict -> partitions.set(place, outcome(version, number, verdict)))
             != null) {
-          partitions.set(place, refused(number, ErrorCode.INVALID_REQUEST)); // named twice
+          // duplicate entry
+          partitions.set(place, refused(number, ErrorCode.INVALID_REQUEST));
         }
       }
     }
@@ -125,8 +123,9 @@ public final class AlterPartitionHandler
   }
 
   /**
-   * The topic of this id. The image may not show what an elected controller has just read; a stock
-   * leader that is told of an unknown topic waits for a new epoch, and never asks again.
+   * Returns the name of the topic with this ID. Falls back to the controller's state, because the
+   * image may lag behind a newly elected controller, and an Apache Kafka leader that gets an
+   * unknown topic error does not retry until its epoch changes.
    */
   private @Nullable String name(ControllerDesk desk, Uuid topicId) {
     TopicImage topic = member.image().topic(topicId);

@@ -21,17 +21,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves partitions to other brokers, or gives up moves (KIP-455). Answers when a move has begun.
+ * Handles AlterPartitionReassignments: starts or cancels partition reassignments (KIP-455). The
+ * response is sent once they have started.
  *
- * <p>Versions 0 and 1. 1: whether the number of replicas may change.
+ * <p>Versions 0 and 1. Version 1 adds {@code AllowReplicationFactorChange}.
  */
 public final class AlterPartitionReassignmentsHandler
     implements Handler<AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public AlterPartitionReassignmentsHandler(ClusterMember member) {
     this.member = member;
   }
@@ -118,7 +116,7 @@ public final class AlterPartitionReassignmentsHandler
     return new ReassignableTopicResponse(topic.name(), partitions);
   }
 
-  /** What was right to ask for may still have been too much to write down. */
+  /** Adds the errors of reassignments that were valid but too large to write to ZooKeeper. */
   private static ReassignableTopicResponse outcome(
       ControllerDesk desk, ReassignableTopicResponse topic) {
     return new ReassignableTopicResponse(

@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Has logs moved between the log directories of this broker (KIP-113). The answer says that a move
- * has begun; how far it is, DescribeLogDirs shows.
+ * Handles AlterReplicaLogDirs: moves replicas between this broker's log directories (KIP-113). The
+ * response means that the move has started; DescribeLogDirs shows its progress.
  *
- * <p>Versions 0 to 2. A partition that is not here answers {@code REPLICA_NOT_AVAILABLE} if the
- * topic has it and {@code UNKNOWN_TOPIC_OR_PARTITION} if not; either way the directory is
- * remembered, for the case that it comes here before the next start.
+ * <p>Versions 0 to 2. A partition that this broker does not host gets {@code REPLICA_NOT_AVAILABLE}
+ * if it exists and {@code UNKNOWN_TOPIC_OR_PARTITION} otherwise. In both cases the directory is
+ * remembered until the next restart, in case the replica is assigned to this broker.
  */
 public final class AlterReplicaLogDirsHandler
     implements Handler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
@@ -33,8 +33,10 @@ public final class AlterReplicaLogDirsHandler
   private final ClusterLookup cluster;
 
   /**
-   * @param mover carries the moves out
-   * @param cluster knows the partitions that are not served here
+   * Creates the handler.
+   *
+   * @param mover performs the moves
+   * @param cluster looks up partitions that this broker does not host
    */
   public AlterReplicaLogDirsHandler(LogMover mover, ClusterLookup cluster) {
     this.mover = mover;
@@ -62,7 +64,8 @@ public final class AlterReplicaLogDirsHandler
       AlterReplicaLogDirs.Request request,
       Answer<AlterReplicaLogDirs.Response> answer) {
     boolean allowed = context.mayInCluster(Operation.ALTER);
-    Map<TopicPartition, String> targets = new LinkedHashMap<>(); // the last directory named wins
+    // the last entry for a partition wins
+    Map<TopicPartition, String> targets = new LinkedHashMap<>();
     for (AlterReplicaLogDir directory : request.dirs()) {
       for (AlterReplicaLogDirTopic topic : directory.topics()) {
         for (int partition : topic.partitions()) {

@@ -22,14 +22,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * AlterShareGroupOffsets: an empty share group goes on at other offsets (KIP-932). One that is not
- * there is made, and begins at them.
+ * Handles AlterShareGroupOffsets: sets the start offsets of an empty share group (KIP-932). A group
+ * that does not exist is created.
  *
  * <p>Version 0.
  */
 public final class AlterShareGroupOffsetsHandler
     implements Handler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
-  /** What passes when the topic of states has been made, or its new leader has read it. */
+  /** Errors that go away once the share state topic is created or its new leader has loaded it. */
   private static final Set<ErrorCode> PASSING =
       Set.of(
           ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -41,9 +41,11 @@ public final class AlterShareGroupOffsetsHandler
   private final StateStore store;
 
   /**
-   * @param shards of this broker
-   * @param cluster which topics there are
-   * @param store has where groups are
+   * Creates the handler.
+   *
+   * @param shards this broker's group coordinator shards
+   * @param cluster supplies the current cluster image
+   * @param store holds the groups' offsets
    */
   public AlterShareGroupOffsetsHandler(
       KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster, StateStore store) {
@@ -145,7 +147,10 @@ public final class AlterShareGroupOffsetsHandler
     }
   }
 
-  /** The group may not have read these partitions before: it need not begin with them any more. */
+  /**
+   * Records in the group that the partitions are initialized, so that it does not initialize them
+   * again when it first consumes them.
+   */
   private void remember(
       String groupId,
       AlterShareGroupOffsets.Request.Topic topic,
@@ -191,7 +196,10 @@ public final class AlterShareGroupOffsetsHandler
     return new AlterShareGroupOffsets.Response.Partition(number, error.code(), null);
   }
 
-  /** Clients ask again only after an error of the whole request. */
+  /**
+   * Builds the response. A retriable partition error becomes a top-level error, because clients
+   * retry only on those.
+   */
   private static AlterShareGroupOffsets.Response response(
       String groupId, List<AlterShareGroupOffsets.Response.Topic> topics) {
     boolean again =

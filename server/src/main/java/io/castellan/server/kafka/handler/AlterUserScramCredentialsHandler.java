@@ -27,8 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * AlterUserScramCredentials: sets and deletes passwords for SCRAM, which come salted already
- * (KIP-554). Version 0; only the controller does it.
+ * Handles AlterUserScramCredentials: sets and deletes SCRAM credentials, whose passwords arrive
+ * already salted (KIP-554). Only the controller handles it. Version 0.
  */
 public final class AlterUserScramCredentialsHandler
     implements Handler<AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
@@ -37,7 +37,6 @@ public final class AlterUserScramCredentialsHandler
 
   private final ClusterMember member;
 
-  /** Changes the settings of users through this member. */
   public AlterUserScramCredentialsHandler(ClusterMember member) {
     this.member = member;
   }
@@ -89,7 +88,7 @@ public final class AlterUserScramCredentialsHandler
     }
   }
 
-  /** The part of the request that concerns each user, by name. */
+  /** Splits the request by user name. */
   private static Map<String, AlterUserScramCredentials.Request> byUser(
       AlterUserScramCredentials.Request request) {
     Map<String, AlterUserScramCredentials.Request> parts = new TreeMap<>();
@@ -104,7 +103,7 @@ public final class AlterUserScramCredentialsHandler
     return parts;
   }
 
-  /** New values by key; null deletes. */
+  /** Returns the new credentials by mechanism; a null value deletes the credential. */
   private static Map<String, @Nullable String> changes(
       String user, AlterUserScramCredentials.Request request) throws RefusedException {
     if (user.isEmpty()) {
@@ -147,7 +146,10 @@ public final class AlterUserScramCredentialsHandler
     return hash;
   }
 
-  /** Answers when this broker knows the password, so that who has set it can use it at once. */
+  /**
+   * Responds only after this broker has applied the change, so that the new password works
+   * immediately.
+   */
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<AdminError> done) {
     new EntityChange(member, "users/" + EntityName.write(user))

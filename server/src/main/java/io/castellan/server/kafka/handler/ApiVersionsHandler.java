@@ -17,16 +17,16 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Says which APIs are served in which versions: exactly what the table holds.
+ * Handles ApiVersions: lists the registered APIs and their versions.
  *
- * <p>Versions 0 to 5. 3: the client's software is named (KIP-511); a name or version of odd
- * characters is an {@code INVALID_REQUEST}. 5: the client says which cluster and broker it believes
- * to talk to, and learns by {@code REBOOTSTRAP_REQUIRED} when it is mistaken (KIP-1242). A version
- * above is answered by the connection itself, in version 0 with error 35.
+ * <p>Versions 0 to 5. Version 3 adds the client software name and version (KIP-511); invalid
+ * characters in either cause {@code INVALID_REQUEST}. Version 5 adds the cluster and broker IDs
+ * that the client expects; a mismatch causes {@code REBOOTSTRAP_REQUIRED} (KIP-1242). The
+ * connection itself responds to higher versions, in version 0 with {@code UNSUPPORTED_VERSION}.
  */
 public final class ApiVersionsHandler
     implements Handler<ApiVersions.Request, ApiVersions.Response> {
-  /** The first version whose clients read levels from 0 on (KIP-1022). */
+  /** The first version whose clients accept a minimum feature level of 0 (KIP-1022). */
   private static final int FIRST_WITH_LEVEL_0 = 4;
 
   private final ApiTable table;
@@ -35,10 +35,10 @@ public final class ApiVersionsHandler
   private final Supplier<FinalizedFeatures> features;
 
   /**
-   * @param table all that is served, this handler included
-   * @param brokerId this broker
-   * @param clusterId the cluster it belongs to
-   * @param features those that the cluster uses
+   * Creates the handler.
+   *
+   * @param table all registered handlers, including this one
+   * @param features supplies the cluster's finalized features
    */
   public ApiVersionsHandler(
       ApiTable table, int brokerId, String clusterId, Supplier<FinalizedFeatures> features) {
@@ -109,7 +109,7 @@ public final class ApiVersionsHandler
                   new ApiVersions.Response.SupportedFeatureKey(name, (short) 0, max.shortValue())));
     }
     List<ApiVersions.Response.FinalizedFeatureKey> finalized = new ArrayList<>();
-    // The tool of 2.7 would show them as in use and supported by nobody.
+    // The features tool of Kafka 2.7 would show built-in features as finalized but unsupported.
     boolean tellsBuiltIn = now.epoch() >= 0 && context.version() >= FIRST_WITH_LEVEL_0;
     Map<String, Integer> inUse = new TreeMap<>(tellsBuiltIn ? ClusterFeatures.ALWAYS : Map.of());
     inUse.putAll(now.levels());

@@ -4,21 +4,23 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourceType;
 
-/** What a client may do, as a bit for each operation's code (KIP-430). */
+/** Computes a client's authorized operations as a bit field indexed by operation code (KIP-430). */
 final class AuthorizedOperations {
-  /** Stands where nobody asked. */
+  /** The value sent when the client did not request the authorized operations. */
   static final int NOT_ASKED = Integer.MIN_VALUE;
 
   private AuthorizedOperations() {}
 
-  /** What who asks may do with the cluster; as in stock, nothing where he may not see it. */
+  /** Returns the caller's authorized cluster operations; as in Apache Kafka, 0 without DESCRIBE. */
   static int inCluster(RequestContext context) {
     return context.sees(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         ? of(context, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         : 0;
   }
 
-  /** What who asks may do with a resource, of all that can be done with its kind. */
+  /**
+   * Returns the caller's authorized operations on a resource, out of those that apply to its type.
+   */
   static int of(RequestContext context, ResourceType type, String name) {
     int bits = 0;
     for (Operation operation : Operation.values()) {

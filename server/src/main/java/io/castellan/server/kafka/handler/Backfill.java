@@ -12,18 +12,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What of one answer has come from the disk. Owned by the lane that brings it.
+ * The slices of one fetch response that were read from disk rather than the page cache. Owned by
+ * the lane that reads them.
  *
- * <p>Where it is in nobody's way it is to be fast. A client asks for more when it has done with an
- * answer, so that disk, network and client would work one after the other: therefore what it will
- * ask for next is read while this is on its way. Beside readers that keep up it is to be modest: it
- * leaves by {@linkplain BackfillTurns turns}, and nothing is read ahead. That was tried: a quarter
- * more speed, and a machine with a quota of processor time was stopped for 10 ms in every 100.
+ * <p>When no caught-up consumers compete, throughput matters. A client sends its next fetch only
+ * after processing a response, so disk, network and client would otherwise work one after another;
+ * the next range is therefore read ahead while this response is in flight. When caught-up consumers
+ * share the event loop, their latency matters: the data is paced by {@link BackfillTurns} and
+ * nothing is read ahead, because the extra CPU time would get a process with a CPU quota throttled.
  */
 final class Backfill implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backfill.class);
 
-  /** So much is sent in less time than it takes to wait for a turn. */
+  /**
+   * Slices up to this size are sent unpaced, because sending them is faster than waiting for the
+   * scheduler.
+   */
   private static final int LITTLE_BYTES = 16 * 1024;
 
   private final @Nullable Executor turns;
@@ -36,17 +40,17 @@ final class Backfill implements AutoCloseable {
   }
 
   /**
-   * As it suits an event loop at the moment; on that loop.
+   * Chooses pacing or read-ahead from the event loop's current load. Must be called on that loop.
    *
-   * @param forFollower who takes no turns: records are not safe until it has them, producers wait
-   *     for its other partitions, and it has a throttle of its own
+   * @param forFollower whether the fetch is from a follower, which is never paced: durability and
+   *     waiting producers depend on it, and it has its own throttle
    */
   static Backfill on(BackfillTurns turns, boolean forFollower) {
     boolean modest = turns.areTaken();
     return new Backfill(modest && !forFollower ? turns : null, !modest);
   }
 
-  /** The records of a slice that has just been brought from the disk, which take it over. */
+  /** Wraps a slice that was just read from disk in a payload, which takes ownership of it. */
   RecordsPayload take(LogSlice slice) {
     if (readsAhead) {
       held.add(slice.retainedPart(0, slice.sizeInBytes()));
@@ -56,14 +60,14 @@ final class Backfill implements AutoCloseable {
         : new SliceRecords(slice);
   }
 
-  /** Waits for the disk to bring what follows each of them. */
+  /** Reads the data after each slice into the page cache. Blocks on disk I/O. */
   void readAhead() {
     for (LogSlice slice : held) {
       try {
         slice.readAhead();
       } catch (IOException | RuntimeException e) {
-        // Whoever asks for it will be told, and the operator then.
-        log.debug("not read ahead after={} reason={}", slice, e.toString());
+        // The fetch that needs this data will hit the error and report it.
+        log.debug("Read-ahead failed afterSlice={} reason={}", slice, e.toString());
       }
     }
   }

@@ -8,24 +8,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads for requests that compute for long. They are neither event loops nor the threads of TLS
- * handshakes and logins, so such a request delays only others of its kind. Connections stop reading
- * while they have many requests outstanding, which bounds the queue.
+ * Runs CPU-heavy requests on a separate thread pool. The pool is distinct from the event loops and
+ * from the TLS and SASL threads, so such a request delays only others of its kind. The queue is
+ * bounded because connections stop reading while they have many outstanding requests.
  */
 public final class BulkWork {
   private static final Logger log = LoggerFactory.getLogger(BulkWork.class);
 
-  /** From so many entries on, a request would hold up the other connections of its event loop. */
+  /**
+   * A request with at least this many entries would delay the other connections of its event loop.
+   */
   private static final int MANY_ENTRIES = 100;
 
   private BulkWork() {}
 
-  /** The pool. Its threads start with the first task and end when they are idle. */
+  /** Returns the pool. Its threads start on demand and exit when idle. */
   public static Executor executor() {
     return SlowTasks.bulk();
   }
 
-  /** Runs the work of a request: in the pool if it has many entries, else at once. */
+  /**
+   * Runs a request's work in the pool if it has many entries, and otherwise on the calling thread.
+   */
   static void run(long entries, RequestContext context, Answer<?> answer, Runnable work) {
     if (entries < MANY_ENTRIES) {
       work.run();
@@ -37,8 +41,8 @@ public final class BulkWork {
               try {
                 work.run();
               } catch (RuntimeException bug) {
-                log.error("handler failed request=[{}]", context, bug);
-                answer.close("handler failed");
+                log.error("Unexpected error in request handler request=[{}]", context, bug);
+                answer.close("unexpected error in the request handler");
               }
             });
   }

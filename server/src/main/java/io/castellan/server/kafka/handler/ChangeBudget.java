@@ -6,17 +6,26 @@ import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the {@link RequestLimits} on what one request changes in ZooKeeper. Of one request. */
+/**
+ * Enforces the {@link RequestLimits} on the changes that one request makes in ZooKeeper. Each
+ * instance belongs to one request.
+ */
 final class ChangeBudget {
   private long newPartitions;
 
-  /** The error for every entry of a request that changes so many resources; null if it may. */
+  /**
+   * Returns the error for every entry of a request that changes this many resources, or null if
+   * that is within the limit.
+   */
   static @Nullable AdminError checkResources(int count) {
     String excess = RequestLimits.get().checkChanges(count);
     return excess == null ? null : new AdminError(ErrorCode.POLICY_VIOLATION, excess);
   }
 
-  /** Why the config resource at an index of a request is not altered; null if it may be. */
+  /**
+   * Returns the error for the config resource at an index of the request, or null if it may be
+   * altered.
+   */
   static @Nullable AdminError checkConfigResource(Repeats<?> resources, int index) {
     return resources.isRepeated(index)
         ? new AdminError(ErrorCode.INVALID_REQUEST, "Each resource must appear at most once.")
@@ -24,9 +33,9 @@ final class ChangeBudget {
   }
 
   /**
-   * Counts partitions before their replicas are placed, which costs memory for each.
+   * Counts new partitions before their replicas are placed, since placement uses memory for each.
    *
-   * @throws RefusedException if the request would create too many with these
+   * @throws RefusedException if the request would then create too many partitions
    */
   void addPartitions(long count) throws RefusedException {
     long sum = newPartitions + Math.max(0, count);

@@ -1,12 +1,13 @@
 /**
- * One class per API: which versions it serves, what it answers, and what differs between versions.
+ * The Kafka request handlers, one class per API. Each documents the versions that it supports and
+ * how they differ.
  *
- * <p>Handlers hold no state of a request and reach partitions through {@code PartitionProxy} and
- * {@code LogView} only.
+ * <p>Handlers hold no per-request state and access partitions only through {@code PartitionProxy}
+ * and {@code LogView}.
  *
- * <p>Which versions are advertised: what is served, from the oldest on. Produce and Fetch begin
- * with version 0, which stock 4.x no longer serves: records of the formats 0 and 1 are rewritten as
- * they come in, and batches for whoever knows nothing else as they go out.
+ * <p>Every implemented version is advertised, starting from the oldest. Produce and Fetch start at
+ * version 0, which Apache Kafka 4.x no longer supports: message formats 0 and 1 are up-converted on
+ * produce, and batches are down-converted on fetch for old clients.
  */
 @NullMarked
 package io.castellan.server.kafka.handler;

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about topics, limits, features and what clients measure, for {@link SampleRequests}. */
+/** Sample topic, quota, feature and config resource requests for {@link SampleRequests}. */
 final class AdminRequests {
   private AdminRequests() {}
 
-  /** Those of every kind that has a class of its own. */
+  /** Returns the samples for an API from all the specialized sample classes. */
   static List<? extends Record> ofOthers(ApiKey api, Uuid topic) {
     return Stream.of(
             SampleTransactions.of(api),

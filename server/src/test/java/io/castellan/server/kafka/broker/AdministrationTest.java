@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What operators do with stock's admin client, at the limits of what can be done. */
+/** Tests edge cases of administrative operations with Apache Kafka's Admin client. */
 class AdministrationTest {
   private static final short ONE_REPLICA = 1;
   private static final ConfigResource LOGGERS =
@@ -66,9 +66,12 @@ class AdministrationTest {
     return future.get(60, TimeUnit.SECONDS);
   }
 
-  /** ZooKeeper closes the connection upon what is too long, and everything else with it. */
+  /**
+   * ZooKeeper closes the connection on an oversized request, which would fail all other pending
+   * operations.
+   */
   @Test
-  void aTopicTooLargeForItsZnodeIsRefusedAndHoldsNothingUp() throws Exception {
+  void rejectsTopicTooLargeForZnodeAndKeepsServing() throws Exception {
     ExecutionException refused =
         assertThrows(
             ExecutionException.class,
@@ -88,9 +91,9 @@ class AdministrationTest {
     done(admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all());
   }
 
-  /** Both are settings of one znode. */
+  /** Both are stored in the same znode. */
   @Test
-  void aPasswordAndAQuotaThatAreSetAtOnceAreBothThere() throws Exception {
+  void concurrentScramAndQuotaUpdatesAreBothKept() throws Exception {
     int users = 20;
     try (Admin other = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
       List<KafkaFuture<Void>> changes = new ArrayList<>();
@@ -126,9 +129,11 @@ class AdministrationTest {
     quotas.values().forEach(quota -> assertEquals(2, quota.size(), quota::toString));
   }
 
-  /** As kafka-features.sh of 4.x shows them, and as its guides switch them on. */
+  /**
+   * Matches what kafka-features.sh of Kafka 4.x shows, and the upgrade commands in Kafka's guides.
+   */
   @Test
-  void theNewerGroupsAreFeaturesThatAreInUse() throws Exception {
+  void reportsNewGroupProtocolsAsFinalizedFeatures() throws Exception {
     Map<String, FinalizedVersionRange> inUse =
         done(admin.describeFeatures().featureMetadata()).finalizedFeatures();
     assertEquals(Set.of("group.version", "share.version", "streams.version"), inUse.keySet());
@@ -147,7 +152,7 @@ class AdministrationTest {
   }
 
   @Test
-  void aLoggerSaysMoreUntilItIsToldNotTo() throws Exception {
+  void setsAndResetsLoggerLevel() throws Exception {
     String name = "io.castellan.server.kafka.broker";
     Logger logger = LoggerFactory.getLogger(name);
     assertFalse(logger.isTraceEnabled());
@@ -175,7 +180,7 @@ class AdministrationTest {
   }
 
   @Test
-  void aNewTopicIsDescribedAsItWillBeDescribedLater() throws Exception {
+  void createTopicsReturnsSameConfigAsDescribeConfigs() throws Exception {
     String key = "min.insync.replicas";
     ConfigResource brokers = new ConfigResource(ConfigResource.Type.BROKER, "");
     done(

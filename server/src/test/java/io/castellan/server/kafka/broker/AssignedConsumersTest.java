@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stock consumers of the protocol of KIP-848, on three brokers in three racks. */
+/**
+ * Tests server-side assignment (KIP-848) with Apache Kafka consumers on three brokers in three
+ * racks.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AssignedConsumersTest {
   private BrokerTrio trio;
@@ -55,7 +58,7 @@ class AssignedConsumersTest {
   }
 
   @Test
-  void anExpressionFindsWholeNamesAndTopicsThatComeLater() throws Exception {
+  void regexSubscriptionMatchesWholeNamesAndNewTopics() throws Exception {
     create("log1", 0);
     create("catalog1", 0);
     try (KafkaConsumer<Integer, Integer> reader = consumer("regex", "uniform", "")) {
@@ -67,7 +70,7 @@ class AssignedConsumersTest {
   }
 
   @Test
-  void rangeGivesTheSameRunOfEveryTopic() throws Exception {
+  void rangeAssignorAssignsSameRangeOfEveryTopic() throws Exception {
     try (KafkaConsumer<Integer, Integer> first = consumer("runs", "range", "");
         KafkaConsumer<Integer, Integer> second = consumer("runs", "range", "")) {
       joinInTurn(first, second);
@@ -78,7 +81,7 @@ class AssignedConsumersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"uniform", "range"})
-  void membersReadInTheirRacks(String assignor) throws Exception {
+  void assignsPartitionsInMembersRack(String assignor) throws Exception {
     try (KafkaConsumer<Integer, Integer> first = consumer(assignor, assignor, "rack-1");
         KafkaConsumer<Integer, Integer> second = consumer(assignor, assignor, "rack-0")) {
       joinInTurn(first, second);
@@ -87,7 +90,7 @@ class AssignedConsumersTest {
     }
   }
 
-  /** A topic with a partition on each of these brokers. */
+  /** Creates a topic with one partition on each of the given brokers. */
   private void create(String topic, int... brokers) throws Exception {
     Map<Integer, List<Integer>> replicas = new HashMap<>();
     for (int broker : brokers) {

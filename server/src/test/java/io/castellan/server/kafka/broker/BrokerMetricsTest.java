@@ -17,12 +17,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a scrape of the broker finds. */
+/** Tests the broker's Prometheus endpoint. */
 class BrokerMetricsTest {
   @TempDir Path dir;
 
   @Test
-  void tellsWhoItsClientsAreAndWhatTheyBring() throws Exception {
+  void exportsClientTopicAndControllerMetrics() throws Exception {
     int port = Ports.free();
     System.setProperty(MetricsHttp.PORT_PROPERTY, String.valueOf(port));
     try (GroupBroker broker = new GroupBroker(dir);

@@ -42,8 +42,8 @@ import org.apache.kafka.common.serialization.IntegerSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three brokers in one process on a stock ZooKeeper, and a user who writes numbers into a topic t
- * of three partitions.
+ * A test cluster of three in-process brokers on Apache ZooKeeper, with helpers that produce and
+ * consume integers in the three-partition topic {@code t}.
  */
 final class BrokerTrio implements AutoCloseable {
   static final int PARTITIONS = 3;
@@ -57,9 +57,9 @@ final class BrokerTrio implements AutoCloseable {
   private final StockZooKeeper zooKeeper;
 
   /**
-   * Starts all.
+   * Starts ZooKeeper and all brokers.
    *
-   * @param further lines of each one's server.properties
+   * @param further additional server.properties entries for every broker
    */
   BrokerTrio(Path dir, Map<String, String> further) throws Exception {
     this.dir = dir;
@@ -74,7 +74,7 @@ final class BrokerTrio implements AutoCloseable {
     return zooKeeper;
   }
 
-  /** Where a broker keeps its logs. */
+  /** Returns a broker's log directory. */
   Path directory(int id) {
     return dir.resolve("kafka-" + id);
   }
@@ -83,7 +83,7 @@ final class BrokerTrio implements AutoCloseable {
     start(id, config -> config);
   }
 
-  /** Starts a broker on what its directory holds, with a configuration that was changed. */
+  /** Starts a broker on its existing log directory with a modified config. */
   void start(int id, UnaryOperator<BrokerConfig> changed) throws Exception {
     Map<String, String> lines = new HashMap<>(further);
     lines.put("broker.id", String.valueOf(id));
@@ -99,7 +99,7 @@ final class BrokerTrio implements AutoCloseable {
             transport -> ZkServers.tcp(transport, List.of(zooKeeper.address())),
             Clock.SYSTEM,
             (lane, broken) -> laneFailure.set(broken),
-            () -> laneFailure.set(new AssertionError("no disk left")));
+            () -> laneFailure.set(new AssertionError("all log directories are offline")));
     brokers.put(id, broker);
     ports.put(id, broker.address(0).getPort());
   }
@@ -111,7 +111,7 @@ final class BrokerTrio implements AutoCloseable {
     }
   }
 
-  /** All brokers, as clients are told of them. */
+  /** Returns the {@code bootstrap.servers} value for all brokers. */
   String bootstrap() {
     return ports.values().stream()
         .map(port -> "127.0.0.1:" + port)
@@ -122,7 +122,7 @@ final class BrokerTrio implements AutoCloseable {
     return Admin.create(Map.of("bootstrap.servers", bootstrap()));
   }
 
-  /** One that waits for all replicas in sync. */
+  /** Returns a producer with {@code acks=all}. */
   KafkaProducer<Integer, Integer> producer() {
     return new KafkaProducer<>(
         Map.of("bootstrap.servers", bootstrap(), "acks", "all", "linger.ms", "1"),
@@ -131,10 +131,10 @@ final class BrokerTrio implements AutoCloseable {
   }
 
   /**
-   * Writes some numbers, and waits until they are acknowledged.
+   * Produces consecutive integers and waits until they are acknowledged.
    *
-   * @param promised takes them
-   * @return the next number
+   * @param promised collects the acknowledged values
+   * @return the next value to produce
    */
   static int produce(KafkaProducer<Integer, Integer> producer, int from, Set<Integer> promised)
       throws Exception {
@@ -152,7 +152,7 @@ final class BrokerTrio implements AutoCloseable {
     return until;
   }
 
-  /** Waits until the size of every partition's ISR is as wanted. */
+  /** Waits until the ISR size of every partition matches the predicate. */
   static void awaitInSync(Admin admin, IntPredicate size) throws Exception {
     long begun = System.nanoTime();
     while (true) {
@@ -161,11 +161,15 @@ final class BrokerTrio implements AutoCloseable {
           && topic.partitions().stream().allMatch(one -> size.test(one.isr().size()))) {
         return;
       }
-      assertTrue(System.nanoTime() - begun < LIMIT_NANOS, () -> "in sync: " + topic);
+      assertTrue(
+          System.nanoTime() - begun < LIMIT_NANOS,
+          () -> "ISR did not reach the expected size: " + topic);
     }
   }
 
-  /** Creates a topic whose partitions are led by these brokers, and copied by the following. */
+  /**
+   * Creates a topic with one partition per given leader, each replicated to the other two brokers.
+   */
   static void create(Admin admin, String topic, int... leaders) throws Exception {
     Map<Integer, List<Integer>> replicas = new HashMap<>();
     for (int leader : leaders) {
@@ -175,7 +179,7 @@ final class BrokerTrio implements AutoCloseable {
     admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
   }
 
-  /** Waits until all brokers are in sync with all partitions of some topics. */
+  /** Waits until every partition of the topics has all three brokers in its ISR. */
   static void awaitWhole(Admin admin, String... topics) throws Exception {
     await(
         () -> {
@@ -185,27 +189,27 @@ final class BrokerTrio implements AutoCloseable {
                 .allMatch(partition -> partition.isr().size() == 3);
           } catch (ExecutionException e) {
             if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-              return false; // the broker that was asked has not been told yet
+              return false; // the broker has not received the topic's metadata yet
             }
             throw e;
           }
         });
   }
 
-  /** Waits until something is so. */
+  /** Waits until the condition holds. */
   static void await(Callable<Boolean> wanted) throws Exception {
     long begun = System.nanoTime();
     while (!wanted.call()) {
-      assertTrue(System.nanoTime() - begun < LIMIT_NANOS, "in vain");
+      assertTrue(System.nanoTime() - begun < LIMIT_NANOS, "timed out waiting for the condition");
     }
   }
 
-  /** Fails unless the topic holds these numbers, each once, and in their order. */
+  /** Asserts that the topic contains exactly these values, each once and in order. */
   void assertHolds(Set<Integer> promised) {
     assertEquals(promised, read());
   }
 
-  /** The numbers that the topic holds, but for those of transactions that are not committed. */
+  /** Returns the values in the topic, read with {@code read_committed} isolation. */
   Set<Integer> read() {
     Set<Integer> found = new TreeSet<>();
     List<TopicPartition> all = new ArrayList<>();
@@ -223,7 +227,7 @@ final class BrokerTrio implements AutoCloseable {
       Map<TopicPartition, Long> ends = consumer.endOffsets(all);
       long begun = System.nanoTime();
       while (all.stream().anyMatch(one -> consumer.position(one) < ends.getOrDefault(one, 0L))) {
-        assertTrue(System.nanoTime() - begun < LIMIT_NANOS, "not read");
+        assertTrue(System.nanoTime() - begun < LIMIT_NANOS, "timed out consuming the topic");
         for (ConsumerRecord<Integer, Integer> record : consumer.poll(Duration.ofMillis(100))) {
           assertTrue(record.value() > last[record.partition()], record::toString);
           last[record.partition()] = record.value();

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three brokers in one process on a stock ZooKeeper, and stock clients. */
+/**
+ * Tests replication on three in-process brokers with Apache ZooKeeper and Apache Kafka's clients.
+ */
 class BrokerTrioTest {
   @TempDir Path dir;
   private BrokerTrio trio;
@@ -61,7 +63,7 @@ class BrokerTrioTest {
   }
 
   @Test
-  void keepsWhatWasAcknowledgedWhileEachBrokerIsRestarted() throws Exception {
+  void keepsAckedRecordsDuringRollingRestart() throws Exception {
     try (Admin admin = trio.admin();
         KafkaProducer<Integer, Integer> producer = trio.producer()) {
       admin.createTopics(List.of(new NewTopic("t", BrokerTrio.PARTITIONS, (short) 3))).all().get();
@@ -80,9 +82,9 @@ class BrokerTrioTest {
     }
   }
 
-  /** The partitions go to other connections, and from them, while they are written to. */
+  /** Partitions move between fetchers while they are being produced to. */
   @Test
-  void replicatesOnWhileItsFetchersChange() throws Exception {
+  void keepsReplicatingWhenNumReplicaFetchersChanges() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     ConfigResource all = new ConfigResource(ConfigResource.Type.BROKER, "");
     try (Admin admin = trio.admin();
@@ -103,9 +105,12 @@ class BrokerTrioTest {
     trio.assertHolds(promised);
   }
 
-  /** It comes back first, and with nothing: to lead with that would empty the others, too. */
+  /**
+   * That broker restarts first, with an empty disk. If it became leader, the other replicas would
+   * truncate to nothing.
+   */
   @Test
-  void keepsWhatWasAcknowledgedThoughTheLastInSyncHasLostItsDisk() throws Exception {
+  void keepsAckedRecordsWhenLastIsrMemberLosesItsDisk() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (Admin admin = trio.admin();
         KafkaProducer<Integer, Integer> producer = trio.producer()) {
@@ -126,19 +131,20 @@ class BrokerTrioTest {
   }
 
   @Test
-  void deletesATopicThoughOneOfItsBrokersIsDown() throws Exception {
+  void deletesTopicWhileOneReplicaIsDown() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (Admin admin = trio.admin()) {
       NewTopic topic = new NewTopic("t", BrokerTrio.PARTITIONS, (short) 3);
       admin.createTopics(List.of(topic)).all().get();
       try (KafkaProducer<Integer, Integer> producer = trio.producer()) {
         BrokerTrio.produce(producer, 0, new TreeSet<>());
-      } // or it would have the topic made again, by asking for it
+      } // closed first, or its metadata requests would auto-create the topic again
       trio.stop(2);
       admin.deleteTopics(List.of("t")).all().get();
       BrokerTrio.await(() -> admin.listTopics().names().get().isEmpty());
       trio.start(2);
-      // The name is free when the last replica is gone, and nothing of the first topic is left.
+      // The name can be reused once the last replica is deleted, and no record of the old topic
+      // remains.
       BrokerTrio.await(
           () -> {
             try {
@@ -159,7 +165,7 @@ class BrokerTrioTest {
 
   /** KIP-392: a consumer reads from the replica in its rack, not from the leader. */
   @Test
-  void letsConsumersReadNearby() throws Exception {
+  void consumerFetchesFromReplicaInItsRack() throws Exception {
     TopicPartition partition = new TopicPartition("near", 0);
     int sent = 500;
     try (Admin admin = trio.admin();
@@ -180,7 +186,8 @@ class BrokerTrioTest {
       int read = 0;
       long begun = System.nanoTime();
       while (read < sent) {
-        assertTrue(System.nanoTime() - begun < BrokerTrio.LIMIT_NANOS, "not read");
+        assertTrue(
+            System.nanoTime() - begun < BrokerTrio.LIMIT_NANOS, "timed out consuming the topic");
         read += consumer.poll(Duration.ofMillis(100)).count();
       }
       assertEquals(
@@ -192,9 +199,9 @@ class BrokerTrioTest {
     }
   }
 
-  /** The broker that tells it leads one of three partitions, and has no replica of the others. */
+  /** The reporting broker leads one of the three partitions and has no replica of the others. */
   @Test
-  void tellsHowFarGroupsAreBehindWhoeverLeads() throws Exception {
+  void reportsGroupLagForPartitionsLedByOtherBrokers() throws Exception {
     int metricsPort = Ports.free();
     trio.stop(0);
     System.setProperty(MetricsHttp.PORT_PROPERTY, String.valueOf(metricsPort));
@@ -230,7 +237,7 @@ class BrokerTrioTest {
             .filter(line -> line.startsWith("kafka_consumergroup_lag"))
             .toList();
     long groups = lags.stream().map(line -> line.split("\"", 3)[1]).distinct().count();
-    assertTrue(groups > 0, "20 groups, and none of them here");
+    assertTrue(groups > 0, "the broker coordinates none of the 20 groups");
     assertEquals(groups * BrokerTrio.PARTITIONS, lags.size(), lags::toString);
     assertTrue(lags.stream().allMatch(line -> line.endsWith(" 4.0")), lags::toString);
   }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Listeners that come, move and go while the broker runs (KIP-226). */
+/** Tests adding, moving and removing listeners while the broker runs (KIP-226). */
 class ChangedListenersTest {
   private static final ConfigResource OWN = new ConfigResource(ConfigResource.Type.BROKER, "0");
 
@@ -58,7 +58,7 @@ class ChangedListenersTest {
   }
 
   @Test
-  void whoCameByAListenerThatStaysNoticesNothing() throws Exception {
+  void clientsOfUnchangedListenerKeepTheirConnections() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       send(producer);
       double connections = connections(producer);
@@ -77,7 +77,7 @@ class ChangedListenersTest {
   }
 
   @Test
-  void clientsFollowABrokerThatMovesAndItStaysThere() throws Exception {
+  void clientsFollowMovedListenerAndMoveSurvivesRestart() throws Exception {
     String before = broker.bootstrap();
     try (KafkaProducer<String, String> producer = producer()) {
       send(producer);
@@ -87,9 +87,9 @@ class ChangedListenersTest {
       assertThrows(ConnectException.class, () -> connect(before).close());
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
       while (producer.partitionsFor("t").get(0).leader().port() != port(other)) {
-        assertTrue(System.nanoTime() < deadline, "the producer is not told");
+        assertTrue(System.nanoTime() < deadline, "the producer did not learn the new address");
       }
-      // The port of server.properties is somebody else's by now.
+      // Another process now holds the port from server.properties.
       int port = port(before);
       try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         assertEquals(port, taken.getLocalPort());
@@ -101,7 +101,7 @@ class ChangedListenersTest {
   }
 
   @Test
-  void theSamePortMayHaveAnotherName() throws Exception {
+  void portCanBeReusedUnderAnotherListenerName() throws Exception {
     String stays = "PLAINTEXT://" + broker.bootstrap();
     set("listeners", stays + ",OUT://" + other);
     awaitAddress(other, other);
@@ -111,9 +111,9 @@ class ChangedListenersTest {
     awaitAddress(other, "localhost:" + port(other));
   }
 
-  /** Of changes that follow each other quickly, the broker may read but the last. */
+  /** When changes follow each other quickly, the broker may read only the last state. */
   @Test
-  void changesThatAreReadAsOneActAsOneByOne() throws Exception {
+  void coalescedChangesHaveSameEffectAsSeparateOnes() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + other;
     set("listeners", both);
     awaitAddress(other, other);
@@ -128,7 +128,7 @@ class ChangedListenersTest {
           """;
       zooKeeper.setData(
           "/config/brokers/0", settings.formatted(both).getBytes(StandardCharsets.UTF_8), -1);
-      set("log.cleaner.backoff.ms", "9000"); // all is read again
+      set("log.cleaner.backoff.ms", "9000"); // makes the broker reread its whole config
       assertEnds(client);
     } finally {
       zooKeeper.close();
@@ -137,7 +137,7 @@ class ChangedListenersTest {
   }
 
   @Test
-  void aPortInUseIsSaidAndNothingChanges() throws Exception {
+  void rejectsPortInUseAndKeepsListeners() throws Exception {
     try (ServerSocket taken = new ServerSocket(port(other), 1, InetAddress.getLoopbackAddress())) {
       ExecutionException refused =
           assertThrows(
@@ -165,7 +165,7 @@ class ChangedListenersTest {
 
   private static void assertEnds(Socket client) throws IOException {
     client.setSoTimeout(60_000);
-    assertEquals(-1, client.getInputStream().read(), "the listener has gone");
+    assertEquals(-1, client.getInputStream().read(), "the removed listener closes its connections");
   }
 
   private static void awaitOpen(String address) throws Exception {
@@ -175,12 +175,12 @@ class ChangedListenersTest {
         assertTrue(client.isConnected());
         return;
       } catch (ConnectException e) {
-        assertTrue(System.nanoTime() < deadline, "nobody listens at " + address);
+        assertTrue(System.nanoTime() < deadline, "no listener at " + address);
       }
     }
   }
 
-  /** Waits until who comes to the one address is told the other. */
+  /** Waits until a client that bootstraps from the first address is given the second one. */
   private static void awaitAddress(String bootstrap, String told) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     String last = "";
@@ -204,8 +204,8 @@ class ChangedListenersTest {
             broker.bootstrap(),
             "metadata.max.age.ms",
             500,
-            // Else it may turn to the first address while the broker restarts, where nobody
-            // answers.
+            // Otherwise the producer may rebootstrap during the restart from the old address, which
+            // never responds.
             "metadata.recovery.strategy",
             "none"),
         new StringSerializer(),

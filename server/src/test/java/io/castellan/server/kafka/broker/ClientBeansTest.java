@@ -22,9 +22,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What JMX clients are told of the broker's clients: their groups, and how they use their limits.
- */
+/** Tests the broker's MBeans for groups, client quotas and common alerts. */
 class ClientBeansTest {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final String FETCHERS = "kafka.server:type=ReplicaFetcherManager,";
@@ -36,7 +34,7 @@ class ClientBeansTest {
   private final MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
 
   @Test
-  void groupsAndLimitedClientsHaveBeans(@TempDir Path dir) throws Exception {
+  void registersGroupAndQuotaMBeans(@TempDir Path dir) throws Exception {
     try (GroupBroker broker = new GroupBroker(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         KafkaProducer<byte[], byte[]> producer =
@@ -86,9 +84,9 @@ class ClientBeansTest {
     }
   }
 
-  /** An alert on a bean that is not there never goes off, whatever happens. */
+  /** An alert on a missing MBean never fires. */
   @Test
-  void whatAlertsAskForIsThere(@TempDir Path dir) throws Exception {
+  void registersMBeansUsedByCommonAlerts(@TempDir Path dir) throws Exception {
     String controller = "kafka.controller:type=ControllerStats,name=";
     String replicas = "kafka.server:type=ReplicaManager,name=";
     String topics = "kafka.server:type=BrokerTopicMetrics,name=";
@@ -123,7 +121,7 @@ class ClientBeansTest {
     }
   }
 
-  /** Waits until an attribute has a value; returns the last that it had. */
+  /** Waits until an attribute has the expected value, and returns the last value read. */
   private Object await(String bean, String attribute, Object wanted) throws Exception {
     long begun = System.nanoTime();
     Object last = "no bean";

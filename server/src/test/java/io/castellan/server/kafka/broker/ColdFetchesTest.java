@@ -31,7 +31,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fetches from logs of which the broker does not know whether they are in memory. */
+/** Tests cold fetches: fetches of data that the broker does not know to be in the page cache. */
 class ColdFetchesTest {
   private static final int VERSION = 12;
   private static final int PARTITIONS = 4;
@@ -71,7 +71,7 @@ class ColdFetchesTest {
   }
 
   @Test
-  void getWhatWarmOnesGetWithinTheSameLimits() throws Exception {
+  void coldFetchReturnsSameDataAndLimitsAsWarmFetch() throws Exception {
     Fetch.Request request = fetch(1, 0, 1_250_000, 3, BATCHES + 1, 0, 5);
     List<Fetch.Response.PartitionData> warm = ask(request);
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE.code(), warm.get(1).errorCode());
@@ -85,16 +85,18 @@ class ColdFetchesTest {
   }
 
   @Test
-  void aWarmPartitionDoesNotTakeTheRoomOfAColdOneBeforeIt() throws Exception {
+  void warmPartitionDoesNotUseByteBudgetOfEarlierColdPartition() throws Exception {
     restart();
     produce(1);
     List<Fetch.Response.PartitionData> answer = ask(fetch(1, 0, 1, 0, BATCHES));
-    assertTrue(records(answer.get(0)).length > VALUE_BYTES, "its first batch, however large");
+    assertTrue(
+        records(answer.get(0)).length > VALUE_BYTES,
+        "the first batch is returned regardless of its size");
     assertEquals(0, records(answer.get(1)).length);
   }
 
   @Test
-  void waitForMoreWhereThereIsTooLittle() throws Exception {
+  void coldFetchWaitsForMinBytes() throws Exception {
     restart();
     try (WireClient waiting = new WireClient(broker.address())) {
       int id = waiting.send(ApiKey.FETCH, VERSION, fetch(VALUE_BYTES * 5 / 2, LONG_MS, PLENTY, 9));
@@ -105,13 +107,13 @@ class ColdFetchesTest {
   }
 
   @Test
-  void getTheLittleThatThereIsWhenTheirTimeIsUp() throws Exception {
+  void coldFetchReturnsAvailableDataAtMaxWait() throws Exception {
     restart();
     assertEquals(1, records(ask(fetch(PLENTY, 50, PLENTY, 9)).get(0)).length / VALUE_BYTES);
   }
 
   @Test
-  void aDiskThatHangsHoldsUpNobodyWhoKeepsUp() throws Exception {
+  void blockedDiskReadDoesNotDelayCaughtUpConsumers() throws Exception {
     restart();
     CompletableFuture<Void> disk = new CompletableFuture<>();
     broker.reads().execute(disk::join);
@@ -129,9 +131,11 @@ class ColdFetchesTest {
     }
   }
 
-  /** Whoever looks at the file before the reader's lane may do so finds rubbish. */
+  /**
+   * The file is zeroed while the read lane is blocked, so any earlier read would find invalid data.
+   */
   @Test
-  void areNotLookedIntoByTheEventLoop() throws Exception {
+  void eventLoopDoesNotReadColdData() throws Exception {
     restart();
     Path file = dir.resolve("t-0").resolve("00000000000000000000.log");
     byte[] stored = Files.readAllBytes(file);
@@ -141,7 +145,8 @@ class ColdFetchesTest {
       Files.write(file, new byte[stored.length]);
       int id = behind.send(ApiKey.FETCH, VERSION, fetch(1, 0, PLENTY, 0));
       behind.send(ApiKey.PRODUCE, 9, batchFor(1));
-      // Once that batch is there, the event loop has done with the fetch before it.
+      // Once the produced batch is visible, the event loop has finished with the fetch sent before
+      // it.
       ask(fetch(1, LONG_MS, PLENTY, BATCHES, BATCHES));
       Files.write(file, stored);
       disk.complete(null);
@@ -151,10 +156,13 @@ class ColdFetchesTest {
     }
   }
 
-  /** The same connection has kept up a moment ago, so these leave by turns. */
+  /**
+   * The connection was caught up a moment ago, so its cold data is sent through the backfill
+   * scheduler.
+   */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void whatComesFromTheDiskArrivesAsItIsStoredAndBeforeTheNextAnswer() throws Exception {
+  void dataReadFromDiskArrivesIntactAndBeforeNextResponse() throws Exception {
     restart();
     byte[][] stored = new byte[PARTITIONS - 1][];
     for (int i = 0; i < stored.length; i++) {
@@ -195,7 +203,7 @@ class ColdFetchesTest {
         List.of(new Produce.Request.TopicProduceData("t", Uuid.ZERO, records)));
   }
 
-  /** Of as many partitions as there are offsets. */
+  /** Builds a fetch request with one partition per offset. */
   private static Fetch.Request fetch(int minBytes, int maxWaitMs, int maxBytes, long... offsets) {
     List<Fetch.Request.Partition> wanted =
         IntStream.range(0, offsets.length)

@@ -28,16 +28,16 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker that has as many connections, or as many requests, as it may have. */
+/** Tests a broker that has reached its limit of connections or of queued requests. */
 class CrowdedBrokerTest {
   private static final ApiVersions.Request GREETING =
       new ApiVersions.Request("test", "1.0", null, -1);
 
   @TempDir Path dir;
 
-  @SuppressWarnings("try") // one goes early, to make room
+  @SuppressWarnings("try") // one client is closed early to free a connection slot
   @Test
-  void whoComesTooManyIsServedOnceAnotherGoes() throws Exception {
+  void connectionOverLimitIsServedAfterAnotherCloses() throws Exception {
     ConnectionLimits limits =
         new ConnectionLimits(
             new ConnectionLimits.Settings(
@@ -63,7 +63,7 @@ class CrowdedBrokerTest {
   }
 
   @Test
-  void whoBringsMoreThanMayWaitIsReadLater() throws Exception {
+  void requestsOverQueueLimitAreReadLater() throws Exception {
     int clients = 6;
     int requests = 40;
     try (DataPath broker =
@@ -101,7 +101,7 @@ class CrowdedBrokerTest {
   }
 
   @Test
-  void whoWaitsForReplicasHoldsUpNobodyElse() throws Exception {
+  void produceWaitingForReplicasDoesNotBlockOtherClients() throws Exception {
     Reception reception =
         Reception.of(
             ConnectionLimits.none(), new RequestBudget(1, 1), UnfinishedFrames.unbounded());
@@ -113,7 +113,7 @@ class CrowdedBrokerTest {
         produce(patient, "slow", Append.ACKS_ALL);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (broker.partition("slow", 0).view().logEndOffset() == 0) {
-          assertTrue(System.nanoTime() < deadline, "not written");
+          assertTrue(System.nanoTime() < deadline, "timed out waiting for the append");
           LockSupport.parkNanos(1_000_000);
         }
         for (int i = 0; i < 3; i++) {

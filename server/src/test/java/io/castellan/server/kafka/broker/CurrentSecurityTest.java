@@ -22,13 +22,15 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How listeners are secured by what ZooKeeper keeps for the broker. */
+/** Tests how dynamic broker config changes the security of listeners. */
 class CurrentSecurityTest {
   private static final String KEYS = "listener.name.safe.ssl.keystore.location";
 
-  /** The second is refused as long as the first is not written, but both may be read at once. */
+  /**
+   * The second change is rejected until the first is written, but the broker may read both at once.
+   */
   @Test
-  void changesThatAreReadAsOneAreTakenUpAndThoseAfterThemToo(@TempDir Path dir) throws Exception {
+  void appliesCoalescedChangesAndLaterOnes(@TempDir Path dir) throws Exception {
     String keys = Keytool.make(dir.resolve("keys"), "CN=before", "").toString();
     String renewed = Keytool.make(dir.resolve("renewed"), "CN=after", "").toString();
     String listeners = "PLAINTEXT://127.0.0.1:1,SAFE://127.0.0.1:2";

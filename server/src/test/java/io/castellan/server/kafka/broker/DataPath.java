@@ -75,8 +75,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker without ZooKeeper: its data path, and a Metadata answer that names the topics it was
- * told of.
+ * A test broker without ZooKeeper. It has the produce and fetch path, and a Metadata handler that
+ * lists the topics created by the test.
  */
 final class DataPath implements AutoCloseable {
   static final int BROKER = 5;
@@ -90,7 +90,7 @@ final class DataPath implements AutoCloseable {
   private final Lane readLane;
   private final Map<String, Integer> topics = new TreeMap<>();
 
-  /** Whether clients are told of the topics' ids, as by brokers since 2.8. */
+  /** Whether Metadata responses include topic IDs, as they do since Kafka 2.8. */
   volatile boolean tellsIds = true;
 
   DataPath(Path dir) throws Exception {
@@ -102,7 +102,9 @@ final class DataPath implements AutoCloseable {
   }
 
   /**
-   * @param maxIdleMs {@code connections.max.idle.ms}
+   * Starts the broker.
+   *
+   * @param maxIdleMs the value of {@code connections.max.idle.ms}
    */
   DataPath(Path dir, Reception reception, long maxIdleMs) throws Exception {
     directories = LogDirectories.open(List.of(dir));
@@ -203,7 +205,7 @@ final class DataPath implements AutoCloseable {
     return "127.0.0.1:" + address().getPort();
   }
 
-  /** Append to a partition as the coordinator of transactions does; returns the first offset. */
+  /** Appends to partition 0 as the transaction coordinator does, and returns the first offset. */
   long appendAsCoordinator(String topic, ByteBuf records) throws Exception {
     CompletableFuture<AppendResult> done = new CompletableFuture<>();
     Objects.requireNonNull(partitions.table().find(topic, 0), topic)
@@ -216,15 +218,15 @@ final class DataPath implements AutoCloseable {
     return result.firstOffset();
   }
 
-  /** Make a topic that this broker leads. */
+  /** Creates a topic that this broker leads. */
   void createTopic(String name, int count, Map<String, String> config) throws Exception {
     createTopic(name, count, List.of(BROKER), config);
   }
 
   /**
-   * Make a topic that this broker leads.
+   * Creates a topic that this broker leads.
    *
-   * @param replicas all in sync, and none but this broker ever heard of
+   * @param replicas the replicas, which are all in the ISR; the other brokers never fetch
    */
   void createTopic(String name, int count, List<Integer> replicas, Map<String, String> config)
       throws Exception {
@@ -253,7 +255,7 @@ final class DataPath implements AutoCloseable {
     }
   }
 
-  /** Have another broker lead the first partition of a topic. */
+  /** Makes another broker the leader of partition 0 of the topic. */
   void follow(String topic, int leader) throws Exception {
     List<Integer> replicas = List.of(BROKER, leader);
     partitions
@@ -272,7 +274,6 @@ final class DataPath implements AutoCloseable {
         .get(10, TimeUnit.SECONDS);
   }
 
-  /** Serve a partition no more. */
   void stop(String topic, int partition) throws Exception {
     partitions
         .stopReplica(new TopicPartition(topic, partition), 0, false)
@@ -280,12 +281,12 @@ final class DataPath implements AutoCloseable {
         .get(10, TimeUnit.SECONDS);
   }
 
-  /** A partition that this broker leads. */
+  /** Returns a partition that this broker leads. */
   PartitionProxy partition(String topic, int partition) {
     return Objects.requireNonNull(partitions.table().find(topic, partition));
   }
 
-  /** Where fetches wait for the disk, one after the other. */
+  /** Returns the single-threaded executor on which fetches read from disk. */
   Executor reads() {
     return readLane;
   }
@@ -308,7 +309,7 @@ final class DataPath implements AutoCloseable {
     }
   }
 
-  /** Nobody coordinates transactions. */
+  /** Fails every request with COORDINATOR_NOT_AVAILABLE. */
   private static final class NoCoordinator implements TxnMembership {
     @Override
     public void verify(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> answer) {
@@ -321,7 +322,7 @@ final class DataPath implements AutoCloseable {
     }
   }
 
-  /** Nobody else is there. */
+  /** A cluster without topics or other brokers. */
   private static final class NoCluster implements ClusterLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The data path with the stock Java client. */
+/** Tests the produce and fetch path with Apache Kafka's Java client. */
 class DataPathTest {
   private static final Duration SOON = Duration.ofSeconds(20);
 
@@ -55,7 +55,7 @@ class DataPathTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void recordsComeBackAsTheyWereSent(String codec) throws Exception {
+  void consumesRecordsAsProduced(String codec) throws Exception {
     broker.createTopic("t", 3, Map.of());
     int count = 3000;
     try (KafkaProducer<byte[], byte[]> producer =
@@ -94,7 +94,7 @@ class DataPathTest {
   }
 
   @Test
-  void aWaitingFetchIsAnsweredWhenARecordArrivesAndNotBefore() throws Exception {
+  void delayedFetchCompletesWhenRecordArrives() throws Exception {
     broker.createTopic("t", 4, Map.of());
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of());
         KafkaConsumer<byte[], byte[]> consumer =
@@ -107,16 +107,22 @@ class DataPathTest {
         producer.send(new ProducerRecord<>("t", i % 4, null, bytes("" + i))).get();
         assertEquals("" + i, text(read(consumer, 1).get(0).value()));
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sentNanos);
-        assertTrue(tookMs < 20_000, "took " + tookMs + " ms, as if the fetch had waited");
+        assertTrue(
+            tookMs < 20_000,
+            "took " + tookMs + " ms, so the append did not complete the delayed fetch");
       }
       consumer.close(
-          CloseOptions.timeout(Duration.ZERO)); // or it takes its leave behind the fetch that waits
+          // otherwise close waits behind the delayed fetch
+          CloseOptions.timeout(Duration.ZERO));
     }
   }
 
-  /** Each segment ends what one fetch brings; there is more after it, so that nobody need wait. */
+  /**
+   * A fetch returns data from one segment only. More data follows that segment, so the fetch must
+   * not wait for its minimum size.
+   */
   @Test
-  void whoReadsOldSegmentsDoesNotWaitForMore() throws Exception {
+  void fetchFromOldSegmentDoesNotWaitForMinBytes() throws Exception {
     broker.createTopic("t", 1, Map.of("segment.bytes", "100"));
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of());
         KafkaConsumer<byte[], byte[]> consumer =
@@ -134,12 +140,13 @@ class DataPathTest {
       consumer.assign(partitions("t", 1));
       consumer.seekToBeginning(partitions("t", 1));
       assertEquals("8", text(read(consumer, 9).get(8).value()));
-      consumer.close(CloseOptions.timeout(Duration.ZERO)); // the last one does wait
+      // the fetch of the last segment does wait
+      consumer.close(CloseOptions.timeout(Duration.ZERO));
     }
   }
 
   @Test
-  void aBatchLargerThanEveryLimitIsStillFetched() throws Exception {
+  void fetchesBatchLargerThanAllFetchLimits() throws Exception {
     broker.createTopic("t", 1, Map.of("max.message.bytes", "4000000"));
     byte[] large = new byte[2_000_000];
     try (KafkaProducer<byte[], byte[]> producer =
@@ -157,7 +164,7 @@ class DataPathTest {
   }
 
   @Test
-  void wrongRecordsAreRefusedWithTheirOwnErrors() throws Exception {
+  void rejectsInvalidRecordsWithSpecificErrors() throws Exception {
     broker.createTopic("small", 1, Map.of("max.message.bytes", "1000"));
     broker.createTopic("compacted", 1, Map.of("cleanup.policy", "compact"));
     List<String> internal =
@@ -178,9 +185,9 @@ class DataPathTest {
     }
   }
 
-  /** As where the client's metadata is from a broker of 2.7, and the leader is not. */
+  /** Happens when the client's metadata comes from a Kafka 2.7 broker and the leader is newer. */
   @Test
-  void whoKnowsNoTopicIdsWritesByName() throws Exception {
+  void producerWithoutTopicIdsFallsBackToTopicNames() throws Exception {
     broker.createTopic("t", 1, Map.of());
     broker.tellsIds = false;
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("acks", "all"))) {
@@ -192,7 +199,7 @@ class DataPathTest {
   }
 
   @Test
-  void recordsSentWithoutAcknowledgementArrive() throws Exception {
+  void appendsRecordsProducedWithAcksZero() throws Exception {
     broker.createTopic("t", 1, Map.of());
     try (KafkaProducer<byte[], byte[]> producer =
             producer(Map.of("acks", "0", "enable.idempotence", "false"));
@@ -211,7 +218,7 @@ class DataPathTest {
   }
 
   @Test
-  void deletedRecordsAreGoneAndDirectoriesAreDescribed() throws Exception {
+  void deletesRecordsAndDescribesLogDirs() throws Exception {
     broker.createTopic("t", 1, Map.of());
     TopicPartition partition = new TopicPartition("t", 0);
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of());
@@ -259,7 +266,7 @@ class DataPathTest {
   }
 
   private static <K, V> V found(Map<K, V> map, K key) {
-    return Objects.requireNonNull(map.get(key), () -> "nothing for " + key);
+    return Objects.requireNonNull(map.get(key), () -> "no entry for " + key);
   }
 
   private static List<TopicPartition> partitions(String topic, int count) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Settings of a broker that change while it runs (KIP-226). */
+/** Tests changing broker configs while the broker runs (KIP-226). */
 class DynamicBrokerTest {
   private static final ConfigResource OWN = new ConfigResource(ConfigResource.Type.BROKER, "0");
   private static final ConfigResource ALL = new ConfigResource(ConfigResource.Type.BROKER, "");
@@ -54,7 +54,7 @@ class DynamicBrokerTest {
   }
 
   @Test
-  void whatTopicsInheritActsAtOnce() throws Exception {
+  void topicDefaultsTakeEffectImmediately() throws Exception {
     produce();
     alter(ALL, "message.max.bytes", AlterConfigOp.OpType.SET, "500");
     assertTooLarge();
@@ -62,7 +62,7 @@ class DynamicBrokerTest {
     assertEquals(
         ConfigEntry.ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
         entry(TOPIC, "max.message.bytes").source());
-    // A broker's own goes above the one of all.
+    // A per-broker config overrides the cluster-wide default.
     alter(OWN, "message.max.bytes", AlterConfigOp.OpType.SET, "5000");
     produce();
     assertEquals(
@@ -74,15 +74,15 @@ class DynamicBrokerTest {
   }
 
   @Test
-  void whatWasSetActsAfterARestart() throws Exception {
+  void dynamicConfigSurvivesRestart() throws Exception {
     alter(ALL, "message.max.bytes", AlterConfigOp.OpType.SET, "500");
     broker.restart();
     assertTooLarge();
   }
 
-  /** Others write to ZooKeeper too, and need not know what a value may be. */
+  /** Other tools also write to ZooKeeper and may not validate values. */
   @Test
-  void whatNobodyCanReadIsPassedOver() throws Exception {
+  void skipsInvalidValuesInZooKeeper() throws Exception {
     byte[] damaged =
         "{\"version\":1,\"config\":{\"log.retention.ms\":\"7d\",\"message.max.bytes\":\"500\"}}"
             .getBytes(StandardCharsets.UTF_8);
@@ -93,14 +93,16 @@ class DynamicBrokerTest {
     } finally {
       tool.close();
     }
-    alter(OWN, "log.cleaner.backoff.ms", AlterConfigOp.OpType.SET, "9000"); // all is read again
+    // makes the broker reread its whole config
+    alter(OWN, "log.cleaner.backoff.ms", AlterConfigOp.OpType.SET, "9000");
     alter(TOPIC, "retention.ms", AlterConfigOp.OpType.SET, "1000");
     assertEquals("1000", entry(TOPIC, "retention.ms").value());
     broker.restart();
     assertTooLarge();
     assertEquals("500", entry(OWN, "message.max.bytes").value());
     assertEquals("168", entry(OWN, "log.retention.hours").value());
-    // Tools remove only what they are shown.
+    // The invalid value is still described, because tools can delete only the configs that they
+    // see.
     assertEquals("7d", entry(ALL, "log.retention.ms").value());
     assertEquals("7d", entry(OWN, "log.retention.ms").value());
     alter(ALL, "message.max.bytes", AlterConfigOp.OpType.SET, "5000");
@@ -110,11 +112,11 @@ class DynamicBrokerTest {
   }
 
   @Test
-  void whatCannotChangeIsRefusedAndChangesNothing() throws Exception {
+  void rejectsReadOnlyAndInvalidChanges() throws Exception {
     for (Map.Entry<String, String> wrong :
         Map.of(
-                "log.dirs", "/elsewhere", // read only
-                "num.io.threads", "17", // more than double
+                "log.dirs", "/elsewhere", // read-only
+                "num.io.threads", "17", // more than double the current value
                 "max.connections", "-7",
                 "log.cleanup.policy", "shred")
             .entrySet()) {

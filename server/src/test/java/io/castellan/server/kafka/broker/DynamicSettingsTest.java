@@ -21,9 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 class DynamicSettingsTest {
   private static final String THREADS = "num.recovery.threads.per.data.dir";
 
-  /** The next start opens the logs before the broker has joined its cluster. */
+  /** At startup the logs are opened before the broker joins the cluster. */
   @Test
-  void areKnownBeforeTheLogsAreOpened(@TempDir Path dir) throws Exception {
+  void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
     try (JoinedMember joined = new JoinedMember(dir, Map.of(THREADS, "2"))) {
       EntityAdmin stored = joined.member().entityAdmin();
       write(stored, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
@@ -33,9 +33,12 @@ class DynamicSettingsTest {
     }
   }
 
-  /** It would delete after a week what is to be kept for ever. */
+  /**
+   * With the default retention, the broker would delete data after a week that should be kept
+   * forever.
+   */
   @Test
-  void noBrokerBeginsWithoutTheFileInWhichItsRetentionStands(@TempDir Path dir) throws Exception {
+  void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
     try (JoinedMember joined = new JoinedMember(dir, Map.of(THREADS, "2"))) {
       EntityAdmin stored = joined.member().entityAdmin();
       Path file = dir.resolve("values");
@@ -56,7 +59,8 @@ class DynamicSettingsTest {
       assertEquals(2, threads(joined, stored));
       Files.delete(file);
       write(stored, "brokers/0", Map.of("log.retention.ms", "-1"));
-      assertEquals(2, threads(joined, stored), "its own value needs no file");
+      assertEquals(
+          2, threads(joined, stored), "the per-broker value overrides the one from the file");
     }
   }
 

@@ -46,8 +46,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A whole broker, asked everything that it says it serves. An answer that its version cannot carry
- * closes the connection, and so does a handler that throws; both fail here.
+ * Sends a complete broker every API and version that it advertises. A response that cannot be
+ * encoded in its version closes the connection, as does a handler that throws; either fails the
+ * test.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EveryAnswerTest {
@@ -78,7 +79,7 @@ class EveryAnswerTest {
             transport -> ZkServers.tcp(transport, List.of(zooKeeper.address())),
             Clock.SYSTEM,
             (lane, broken) -> laneFailure.set(broken),
-            () -> laneFailure.set(new AssertionError("no disk left")));
+            () -> laneFailure.set(new AssertionError("all log directories are offline")));
     client = new WireClient(broker.address(0));
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
     topics.add(topic(SampleRequests.TOPIC));
@@ -101,7 +102,7 @@ class EveryAnswerTest {
     return new CreateTopics.Request.CreatableTopic(name, 2, (short) 1, List.of(), List.of());
   }
 
-  /** Until the offsets topic is there and its coordinator has loaded it. */
+  /** Waits until the offsets topic exists and the coordinator has loaded it. */
   private void findCoordinator() throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
     while (true) {
@@ -145,12 +146,12 @@ class EveryAnswerTest {
   }
 
   /**
-   * Every request that clients of 0.8 to 4.4 and brokers on ZooKeeper send, key by key. Not in
-   * here: what only KRaft has, Envelope, which brokers on ZooKeeper list and never answer, and
-   * telemetry, which takes a port for metrics.
+   * Covers every request that clients from 0.8 to 4.4 and ZooKeeper-mode brokers send. It excludes
+   * KRaft-only APIs, Envelope, which ZooKeeper-mode brokers list but never handle, and telemetry,
+   * which needs the metrics port.
    */
   @Test
-  void everythingThatClientsOfAnyEraSendIsAdvertised() throws IOException {
+  void advertisesEveryApiThatSupportedClientsUse() throws IOException {
     String everything =
         "0:0-13 1:0-18 2:0-11 3:0-13 4:0-7 5:0-4 6:0-8 7:0-3 8:0-10 9:0-10 10:0-6 "
             + "11:0-9 12:0-4 13:0-5 14:0-5 15:0-6 16:0-5 17:0-1 18:0-5 19:0-7 20:0-6 21:0-2 "
@@ -170,12 +171,12 @@ class EveryAnswerTest {
 
   @ParameterizedTest
   @MethodSource("served")
-  void whatIsAdvertisedIsAnsweredInEveryVersion(ApiVersions.Response.ApiVersion advertised)
+  void handlesEveryAdvertisedVersion(ApiVersions.Response.ApiVersion advertised)
       throws IOException {
     ApiKey api = Objects.requireNonNull(ApiKey.forId(advertised.apiKey()));
     for (int version = advertised.minVersion(); version <= advertised.maxVersion(); version++) {
       List<? extends Record> requests = samples.of(api, version);
-      assertFalse(requests.isEmpty(), api + ": no request to try");
+      assertFalse(requests.isEmpty(), api + ": no sample request");
       for (Record request : requests) {
         try {
           client.receive(api, version, client.send(api, version, request));
@@ -193,10 +194,13 @@ class EveryAnswerTest {
     return IntStream.rangeClosed(0, ApiKey.OFFSET_FETCH.maxVersion());
   }
 
-  /** A consumer's life with each API at a version, or its newest if it has fewer. */
+  /**
+   * Runs a consumer's lifecycle with each API at the given version, or at its latest if that is
+   * lower.
+   */
   @ParameterizedTest
   @MethodSource("generationsOfClients")
-  void aMemberLivesThroughItsGroupInEveryVersion(int version) throws IOException {
+  void groupMemberLifecycleWorksInEveryVersion(int version) throws IOException {
     String group = "life-" + version;
     String member = join(group, version);
 
@@ -314,10 +318,10 @@ class EveryAnswerTest {
     return client.ask(type, api, Math.max(least, Math.min(version, api.maxVersion())), request);
   }
 
-  /** acks=0 in every version: no answer at all, and the next request gets its own. */
+  /** With acks=0 there is no response in any version, and the next request still gets its own. */
   @ParameterizedTest
   @MethodSource("generationsOfClients")
-  void whatWantsNoAnswerGetsNone(int version) throws IOException {
+  void produceWithAcksZeroGetsNoResponse(int version) throws IOException {
     Produce.Request unacknowledged =
         new Produce.Request(
             null,
@@ -334,9 +338,11 @@ class EveryAnswerTest {
     assertEquals(0, advertised().errorCode());
   }
 
-  /** What could be read but not stored would stop a lane, and with it the broker. */
+  /**
+   * A string that can be decoded but not encoded again would crash a lane, and with it the broker.
+   */
   @Test
-  void textThatCouldNotBeWrittenAgainCostsOneConnection() throws IOException {
+  void invalidUtf8StringClosesOnlyItsConnection() throws IOException {
     String garbled = "\1".repeat(Short.MAX_VALUE);
     for (Record request :
         List.of(samples.commit(garbled, -1), samples.commit("group", -1, garbled))) {
@@ -351,7 +357,7 @@ class EveryAnswerTest {
   }
 
   @Test
-  void memberIdsThatCouldNotBeStoredAreRefused() throws IOException {
+  void rejectsMemberIdTooLongToStore() throws IOException {
     JoinGroup.Request longest =
         new JoinGroup.Request(
             "g",
@@ -368,7 +374,7 @@ class EveryAnswerTest {
   }
 
   @Test
-  void countlessPartitionsAreRefusedBeforeTheyAreCounted() throws IOException {
+  void rejectsExcessivePartitionCountsUpFront() throws IOException {
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       topics.add(

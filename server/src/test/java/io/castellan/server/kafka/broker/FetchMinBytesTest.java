@@ -21,7 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every fetch may wait for ten minutes, so one that waits in vain fails by the client's timeout.
+ * Tests {@code fetch.min.bytes}. Every fetch may wait for ten minutes, so a fetch that waits
+ * wrongly fails with the client's timeout.
  */
 class FetchMinBytesTest {
   private static final int BATCH_BYTES = 1070;
@@ -92,14 +93,14 @@ class FetchMinBytesTest {
     "1, -1, 100000, 1",
     "-1, 2147483647, 2147483647, 5"
   })
-  void respondsAtOnceWhenTheMinimumIsReady(
+  void respondsImmediatelyWhenMinBytesAreAvailable(
       int minBytes, int maxBytes, int partitionMaxBytes, int batches) throws IOException {
     Fetch.Response.PartitionData found = receive(send(minBytes, maxBytes, partitionMaxBytes));
     assertEquals(batches * BATCH_BYTES, Objects.requireNonNull(found.records()).sizeInBytes());
   }
 
   @Test
-  void waitsUntilTheLogHoldsTheMinimum() throws Exception {
+  void waitsUntilMinBytesAreAvailable() throws Exception {
     int id = send(7 * BATCH_BYTES, 100_000, BATCH_BYTES);
     append(2);
     assertEquals(7, receive(id).highWatermark());

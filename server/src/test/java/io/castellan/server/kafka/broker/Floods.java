@@ -17,19 +17,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes large requests of any API from small ones, by filling one of their arrays. */
+/** Builds very large requests for any API by filling one array of a sample request. */
 final class Floods {
   /**
-   * One array of a request.
+   * One array of a request that can be filled.
    *
-   * @param path the fields that lead to it, through the first element of each outer array
+   * @param path the fields that lead to the array, through the first element of each outer array
    */
   record Flood(ApiKey api, int version, Record sample, List<FieldSchema> path) {
     /**
-     * The sample with the array's first element repeated, and all outer arrays cut to one element.
+     * Returns the sample with the array's first element repeated and all outer arrays reduced to
+     * one element.
      *
-     * @param entries how many entries the array is to hold, nested ones included
-     * @param distinct whether each element gets a name or number of its own
+     * @param entries the number of entries to generate, including nested ones
+     * @param distinct whether each element gets a unique name or number
      */
     Record request(int entries, boolean distinct) {
       return fill(MessageSchema.of(sample.getClass(), version), sample, path, entries, distinct);
@@ -47,7 +48,7 @@ final class Floods {
 
   private Floods() {}
 
-  /** A flood for each array, made from the first sample. */
+  /** Returns a target for each array in the first sample. */
   static Collection<Flood> of(ApiKey api, int version, List<? extends Record> samples) {
     MessageSchema schema = MessageSchema.of(samples.get(0).getClass(), version);
     Record fitted = WireClient.fit(schema, samples.get(0));
@@ -95,7 +96,7 @@ final class Floods {
         each -> each.index() == field.index() ? filled : copy(each.type(), get(each, struct), -1));
   }
 
-  /** The first element of an array; a made-up one if it has none. */
+  /** Returns the first element of an array, or a placeholder if the array is empty. */
   private static Object first(FieldSchema array, Object struct) {
     return get(array, struct) instanceof List<?> list && !list.isEmpty()
         ? list.get(0)
@@ -116,7 +117,7 @@ final class Floods {
       case INT8 -> Byte.valueOf((byte) 1);
       case INT32 -> Integer.valueOf(0);
       case INT64 -> Long.valueOf(0);
-      default -> throw new AssertionError("an array of " + type);
+      default -> throw new AssertionError("unsupported array element type " + type);
     };
   }
 
@@ -131,7 +132,7 @@ final class Floods {
         : 0;
   }
 
-  /** A deep copy. Unless the variant is negative, it is added to the first string or int32. */
+  /** Returns a deep copy. A non-negative variant is added to the first string or int32 field. */
   private static @Nullable Object copy(FieldType type, @Nullable Object value, int variant) {
     if (type instanceof FieldType.Struct struct && value != null) {
       int key =
@@ -151,7 +152,8 @@ final class Floods {
     } else if (value instanceof BufferedRecords records) {
       return RecordsPayload.of(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer())));
     } else if (value instanceof String text) {
-      String brief = text.substring(0, Math.min(text.length(), 30)); // so that a flood fits a frame
+      // keeps the request within the frame size limit
+      String brief = text.substring(0, Math.min(text.length(), 30));
       return variant < 0 ? brief : brief + variant;
     }
     return variant >= 0 && value instanceof Integer number ? (Object) (number + variant) : value;

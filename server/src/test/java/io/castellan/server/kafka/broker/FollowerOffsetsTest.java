@@ -15,7 +15,7 @@ class FollowerOffsetsTest {
   @TempDir Path dir;
 
   @Test
-  void aFollowerTellsItsOffsetsToDebuggingToolsOnly() throws Exception {
+  void followerServesListOffsetsOnlyToDebuggingReplicaId() throws Exception {
     try (DataPath broker = new DataPath(dir);
         WireClient client = new WireClient(broker.address())) {
       broker.createTopic("t", 1, Map.of());

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A whole broker on a ZooKeeper of our own, which can be stopped, lost, and started again. */
+/**
+ * A test cluster of one complete broker on a Castellan ZooKeeper server. The broker can be
+ * restarted cleanly or as if it had been killed.
+ */
 final class GroupBroker implements AutoCloseable {
   private final AtomicReference<@Nullable Throwable> laneFailure = new AtomicReference<>();
   private final Path root;
@@ -32,7 +35,9 @@ final class GroupBroker implements AutoCloseable {
   }
 
   /**
-   * @param further lines of its server.properties
+   * Starts ZooKeeper and the broker.
+   *
+   * @param further additional server.properties entries
    */
   GroupBroker(Path root, Map<String, String> further) throws Exception {
     this.root = root;
@@ -72,27 +77,26 @@ final class GroupBroker implements AutoCloseable {
         own -> ZkServers.tcp(own, List.of(zooKeeper.address())),
         Clock.SYSTEM,
         (lane, broken) -> laneFailure.set(broken),
-        () -> laneFailure.set(new AssertionError("no disk left")));
+        () -> laneFailure.set(new AssertionError("all log directories are offline")));
   }
 
   String bootstrap() {
     return "127.0.0.1:" + port;
   }
 
-  /** Where its ZooKeeper is. */
   String connect() {
     return "127.0.0.1:" + zooKeeper.address().getPort();
   }
 
-  /** Stop and start again. */
+  /** Shuts the broker down cleanly and starts it again. */
   void restart() throws Exception {
     broker.close();
     broker = start();
   }
 
   /**
-   * Start again with what a kill at this moment would leave: the files as they are now, without
-   * anything that closing would write.
+   * Restarts the broker on a copy of its files as they are now, without anything that a clean
+   * shutdown would write.
    */
   void restartAsIfKilled() throws Exception {
     Path left = root.resolve(logDir.getFileName() + "-left");

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Another broker lives, says what it knows, and is down; who begins a group meanwhile? */
+/**
+ * Tests whether new groups are allowed as another broker starts, reports its API versions and
+ * stops.
+ */
 class GroupOfferTest {
   private static final short UPDATE_METADATA = 6;
   private static final int OF_2_7 = 6;
@@ -75,12 +78,12 @@ class GroupOfferTest {
   }
 
   @Test
-  void whoeverIsAloneMayBeginGroups() {
+  void singleBrokerAllowsNewGroups() {
     assertEquals(ErrorCode.NONE, offer.admission());
   }
 
   @Test
-  void aBrokerThatGivesNoAnswerIsAskedAgain() throws Exception {
+  void retriesProbeOfUnresponsiveBroker() throws Exception {
     live(1, 7);
     peer.accept().close();
 
@@ -90,7 +93,7 @@ class GroupOfferTest {
   }
 
   @Test
-  void anOldBrokerCountsAlsoWhileItIsDown() throws Exception {
+  void oldBrokerBlocksNewGroupsEvenWhileDown() throws Exception {
     replicas(0, 1);
     live(1, 7);
     awaitAnswer(OF_2_7, ErrorCode.UNSUPPORTED_VERSION);
@@ -98,23 +101,24 @@ class GroupOfferTest {
     live(0, 0);
     assertEquals(ErrorCode.UNSUPPORTED_VERSION, settled());
 
-    live(1, 8); // a newer one stands in its place
+    live(1, 8); // the broker has been upgraded
     awaitAnswer(OF_3_9, ErrorCode.NONE);
     live(0, 0);
     assertEquals(ErrorCode.NONE, settled());
   }
 
   @Test
-  void whoHasNoReplicasAnyMoreIsForgotten() throws Exception {
+  void downBrokerWithoutReplicasNoLongerBlocksNewGroups() throws Exception {
     replicas(0, 1);
-    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, settled()); // nobody knows what it is
+    // its version is unknown
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, settled());
 
     replicas(0);
     assertEquals(ErrorCode.NONE, settled());
   }
 
   @Test
-  void whoServesNoShareGroupsIsNamedOnceWhenThereAreSome() throws Exception {
+  void logsBrokerWithoutShareSupportOnceWhenShareGroupsExist() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger(GroupOffer.class);
     ListAppender<ILoggingEvent> said = new ListAppender<>();
     said.start();
@@ -137,12 +141,12 @@ class GroupOfferTest {
     assertEquals(ErrorCode.NONE, settled());
     return said.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
-        .filter(line -> line.startsWith("share groups get no records"))
+        .filter(line -> line.startsWith("Share groups cannot consume"))
         .map(line -> line.substring(line.indexOf("brokers=")))
         .toList();
   }
 
-  /** The other broker does not answer the first time, and then says what it knows. */
+  /** Drops the first probe, responds to the second, and waits for the expected admission result. */
   private void awaitAnswer(int updateMetadata, ErrorCode expected) throws Exception {
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, settled());
     peer.accept().close();
@@ -174,7 +178,7 @@ class GroupOfferTest {
     return offer.admission();
   }
 
-  /** This broker lives, and another one if its id is not 0. */
+  /** Marks broker 0 as live, and also the other broker unless its ID is 0. */
   private void live(int other, long epoch) {
     TreeMap<Integer, BrokerImage> brokers = new TreeMap<>();
     for (int id : new int[] {0, other}) {

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The operator says which kinds of groups there are. */
+/** Tests {@code group.coordinator.rebalance.protocols}. */
 class GroupProtocolsTest {
   private static final Set<Short> OF_NEW_GROUPS =
       Set.of(
@@ -23,7 +23,7 @@ class GroupProtocolsTest {
           ApiKey.STREAMS_GROUP_HEARTBEAT.id());
 
   @Test
-  void onlyThoseAreServedThatAreNamed(@TempDir Path root) throws Exception {
+  void advertisesOnlyConfiguredGroupProtocols(@TempDir Path root) throws Exception {
     assertEquals(Set.of(), served(root.resolve("classic"), "classic"));
     Set<Short> named = new TreeSet<>(OF_NEW_GROUPS);
     named.remove(ApiKey.STREAMS_GROUP_HEARTBEAT.id());
@@ -31,9 +31,9 @@ class GroupProtocolsTest {
     assertEquals(OF_NEW_GROUPS, served(root.resolve("all"), Map.of()));
   }
 
-  /** Which does not name share groups, and is written out by those who like to see it. */
+  /** Kafka 4's default does not list share groups, and some operators set it explicitly. */
   @Test
-  void allAreServedWhereTheDefaultOf4IsWrittenOut(@TempDir Path root) throws Exception {
+  void explicitKafka4DefaultEnablesAllGroupProtocols(@TempDir Path root) throws Exception {
     assertEquals(OF_NEW_GROUPS, served(root, "classic,consumer,streams"));
   }
 

@@ -36,12 +36,12 @@ class GroupRulesTest {
   }
 
   @Test
-  void whatAGroupSetsHoldsFromTheNextQuestionOnAndForNoOther() {
+  void groupOverrideAppliesImmediatelyAndOnlyToThatGroup() {
     assertEquals(List.of(50_000, 5_000), rules.of("g"));
 
     set("g", Map.of("consumer.heartbeat.interval.ms", "6000"));
     assertEquals(List.of(50_000, 6_000), rules.of("g"));
-    assertSame(rules.of("g"), rules.of("g"), "read once");
+    assertSame(rules.of("g"), rules.of("g"), "the parsed config is cached");
     assertEquals(List.of(50_000, 5_000), rules.of("h"));
 
     set("g", Map.of("consumer.heartbeat.interval.ms", "7000"));
@@ -52,7 +52,7 @@ class GroupRulesTest {
   }
 
   @Test
-  void whatChangesForAllHoldsForThoseWhoHaveNotSetIt() {
+  void brokerDefaultChangeAppliesToGroupsWithoutOverride() {
     set("g", Map.of("consumer.heartbeat.interval.ms", "6000"));
     set("h", Map.of("consumer.session.timeout.ms", "51000"));
     assertEquals(List.of(50_000, 6_000), rules.of("g"));
@@ -64,7 +64,7 @@ class GroupRulesTest {
   }
 
   @Test
-  void whatNobodyCanReadChangesNothing() {
+  void invalidGroupConfigFallsBackToDefaults() {
     set("g", Map.of("consumer.heartbeat.interval.ms", "often"));
     assertEquals(List.of(50_000, 5_000), rules.of("g"));
   }

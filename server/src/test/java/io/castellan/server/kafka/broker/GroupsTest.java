@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Consumer groups with the stock Java client, by the classic protocol. */
+/** Tests consumer groups on the classic protocol with Apache Kafka's Java client. */
 @TestInstance(Lifecycle.PER_CLASS)
 class GroupsTest {
   private static final Duration SOON = Duration.ofSeconds(20);
@@ -70,7 +70,7 @@ class GroupsTest {
   }
 
   @Test
-  void aGroupResumesWhereItCommitted() throws Exception {
+  void groupResumesFromCommittedOffsets() throws Exception {
     topicWith("resume", 2, 10);
     try (Member member = new Member("resume", "resume", Map.of())) {
       member.readUntil(10);
@@ -96,7 +96,7 @@ class GroupsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"Range", "CooperativeSticky"})
-  void partitionsMoveToWhoJoinsAndFromWhoLeaves(String assignor) throws Exception {
+  void rebalancesWhenMembersJoinAndLeave(String assignor) throws Exception {
     String name = "moves-" + assignor;
     topicWith(name, 4, 0);
     Map<String, String> config =
@@ -116,9 +116,9 @@ class GroupsTest {
   }
 
   @Test
-  void partitionsOfAMemberThatVanishesMove() throws Exception {
+  void reassignsPartitionsAfterSessionTimeout() throws Exception {
     topicWith("vanish", 2, 0);
-    // A static member leaves without a word: only the session timeout tells.
+    // A static member sends no LeaveGroup request, so only the session timeout removes it.
     Map<String, String> silent =
         Map.of(
             "group.instance.id", "silent",
@@ -134,7 +134,7 @@ class GroupsTest {
   }
 
   @Test
-  void aStaticMemberComesBackWithoutARebalance() throws Exception {
+  void staticMemberRejoinsWithoutRebalance() throws Exception {
     topicWith("static", 2, 0);
     Map<String, String> bounces = Map.of("group.instance.id", "b");
     try (Member stays = new Member("static", "static", Map.of("group.instance.id", "a"))) {
@@ -154,7 +154,7 @@ class GroupsTest {
   }
 
   @Test
-  void aPatternFindsTopicsThatAreMadeLater() throws Exception {
+  void patternSubscriptionMatchesNewTopics() throws Exception {
     topicWith("pattern-1", 1, 0);
     try (Member member = new Member("pattern", null, Map.of("metadata.max.age.ms", "300"))) {
       member.consumer.subscribe(Pattern.compile("pattern-.*"));
@@ -167,7 +167,7 @@ class GroupsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void whatWasCommittedIsThereAfterARestart(boolean killed) throws Exception {
+  void committedOffsetsSurviveRestart(boolean killed) throws Exception {
     String name = "restart-" + killed;
     topicWith(name, 3, 30);
     try (Member member = new Member(name, name, Map.of())) {
@@ -179,7 +179,7 @@ class GroupsTest {
         broker.restart();
       }
       send(name, 3, 6);
-      // The member itself goes on as if nothing had happened.
+      // The member keeps consuming across the restart.
       assertEquals(36, member.readUntil(36).size());
     }
     assertEquals(Map.of(name + "-0", 10L, name + "-1", 10L, name + "-2", 10L), committed(name));
@@ -189,7 +189,7 @@ class GroupsTest {
   }
 
   @Test
-  void offsetsOfADeletedTopicAreForgotten() throws Exception {
+  void deletingTopicDeletesItsCommittedOffsets() throws Exception {
     topicWith("deleted", 2, 0);
     topicWith("kept", 1, 0);
     alter("forgets", Map.of("deleted-0", 4L, "deleted-1", 5L, "kept-0", 6L));
@@ -202,7 +202,7 @@ class GroupsTest {
   }
 
   @Test
-  void toolsSeeAGroupAndItsMembers() throws Exception {
+  void adminListsAndDescribesGroupAndMembers() throws Exception {
     topicWith("seen", 2, 4);
     try (Member member = new Member("seen", "seen", Map.of("client.id", "watcher"))) {
       member.readUntil(4);
@@ -222,7 +222,7 @@ class GroupsTest {
   }
 
   @Test
-  void offsetsAreAlteredAndDeletedWhileNobodyReads() throws Exception {
+  void offsetsCanBeAlteredAndDeletedOnlyWhileGroupIsEmpty() throws Exception {
     topicWith("altered", 2, 8);
     alter("altered", Map.of("altered-0", 2L, "altered-1", 3L));
     assertEquals(Map.of("altered-0", 2L, "altered-1", 3L), committed("altered"));
@@ -254,7 +254,7 @@ class GroupsTest {
             .noneMatch(group -> group.groupId().equals("altered")));
   }
 
-  /** A consumer in a group, driven by the test's thread. */
+  /** A group member that is polled by the test thread. */
   private final class Member implements AutoCloseable {
     final KafkaConsumer<String, String> consumer;
     final List<String> read = new ArrayList<>();
@@ -289,7 +289,10 @@ class GroupsTest {
       }
     }
 
-    /** All that was read, once it is so much; no more comes. */
+    /**
+     * Polls until the given number of records has been read, asserts that no more follow, and
+     * returns them.
+     */
     List<String> readUntil(int count) {
       await(() -> read.size() >= count, this);
       poll();
@@ -303,7 +306,7 @@ class GroupsTest {
     }
   }
 
-  /** Let members poll in turn until something is so. */
+  /** Polls the members in turn until the condition holds. */
   private static void await(BooleanSupplier wanted, Member... members) {
     long deadline = System.nanoTime() + SOON.toNanos();
     while (!wanted.getAsBoolean()) {

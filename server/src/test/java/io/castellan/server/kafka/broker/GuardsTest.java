@@ -7,16 +7,16 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class GuardsTest {
-  /** Where everybody may do everything, the rules alone keep other realms out. */
+  /** Without an authorizer, only these rules keep out principals of other realms. */
   @Test
-  void letsInNobodyWhomNoRuleNames() {
+  void rejectsKerberosPrincipalThatMatchesNoRule() {
     UnaryOperator<String> naming = Guards.naming("RULE:[1:$1@$0](.*@LAB)s/@.*///L,DEFAULT", "CORP");
 
     assertEquals("alice", naming.apply("alice@CORP"));
     assertEquals("kafka", naming.apply("kafka/host@CORP"));
     assertEquals("bob", naming.apply("BOB@LAB"));
     assertEquals(
-        "no rule of sasl.kerberos.principal.to.local.rules gives a name to mallory@PARTNER",
+        "No rule in sasl.kerberos.principal.to.local.rules matches mallory@PARTNER",
         assertThrows(IllegalArgumentException.class, () -> naming.apply("mallory@PARTNER"))
             .getMessage());
   }

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients that end their output after the last request get every response, without long waits. */
+/**
+ * Tests that clients which half-close the connection after their last request still get every
+ * response promptly.
+ */
 class HalfClosedClientsTest {
   private static final int FOREVER_MS = Integer.MAX_VALUE;
 
@@ -75,12 +78,13 @@ class HalfClosedClientsTest {
 
   @ParameterizedTest
   @EnumSource
-  void largeAndWaitingFetchesBeforeAPartialFrame(HalfClosingClient client) throws Exception {
+  void respondsToLargeAndDelayedFetchesBeforePartialFrame(HalfClosingClient client)
+      throws Exception {
     String topic = "fetch-" + client;
     create(topic);
     open.ask(Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 900_000));
     int large = 8;
-    int waiting = 40; // more than may be outstanding
+    int waiting = 40; // more than the limit of in-flight requests
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
     for (int i = 0; i < large + waiting; i++) {
       requests.writeBytes(
@@ -101,7 +105,7 @@ class HalfClosedClientsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"PLAINTEXT", "TLS13_CLOSE_NOTIFY_AND_FIN"})
-  void recordsWithoutAcksAreAllAppendedBeforeTheClose(HalfClosingClient client) throws Exception {
+  void appendsAllAcksZeroRecordsBeforeClosing(HalfClosingClient client) throws Exception {
     String topic = "acks0-" + client;
     create(topic);
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
@@ -117,14 +121,15 @@ class HalfClosedClientsTest {
   }
 
   @Test
-  void aWaitingShareFetchCompletes() throws Exception {
+  void delayedShareFetchCompletesAfterHalfClose() throws Exception {
     Uuid id = create("shared");
     var topics =
         List.of(
             new ShareFetch.Request.FetchTopic(
                 id, List.of(new ShareFetch.Request.FetchPartition(0, List.of()))));
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
-    for (int epoch = 0; epoch < 2; epoch++) { // the first response of a session does not wait
+    for (int epoch = 0; epoch < 2; epoch++) {
+      // the first fetch of a session is never delayed
       requests.writeBytes(
           open.frame(
               ApiKey.SHARE_FETCH,

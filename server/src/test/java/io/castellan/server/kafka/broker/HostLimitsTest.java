@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class HostLimitsTest {
   @Test
-  void asksTheNameServiceOnlyWhenTheHostsHaveChanged() throws Exception {
+  void resolvesHostsOnlyWhenOverridesChange() throws Exception {
     InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, 9});
     List<String> asked = new ArrayList<>();
     HostLimits limits =

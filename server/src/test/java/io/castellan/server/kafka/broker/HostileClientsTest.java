@@ -28,12 +28,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that lie in every byte, claim more than they send, or send all that they may. */
+/**
+ * Tests clients that send corrupted requests, incomplete frames or requests of the maximum size.
+ */
 class HostileClientsTest {
   private static final int ROUNDS = 600;
   private static final int LENGTH_BYTES = 4;
 
-  /** The API, the version and the correlation id stay: other values are refused before all. */
+  /**
+   * The API key, version and correlation ID are not mutated, because such requests would be
+   * rejected before the body is parsed.
+   */
   private static final int FIRST_LIE = LENGTH_BYTES + 8;
 
   private static final int SOCKETS = 500;
@@ -51,11 +56,11 @@ class HostileClientsTest {
 
   @AfterEach
   void stop() {
-    broker.close(); // fails if a lane did
+    broker.close(); // throws if a lane failed
   }
 
   @Test
-  void liesInProduceAndFetchHarmNobodyElse() throws Exception {
+  void corruptedProduceAndFetchRequestsDoNotAffectOtherClients() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     SampleRequests samples = new SampleRequests(Uuid.ZERO);
@@ -73,14 +78,18 @@ class HostileClientsTest {
         }
       }
       assertTrue(
-          answered > ROUNDS / 20, "nearly all were closed, so little was tried: " + answered);
+          answered > ROUNDS / 20,
+          "too few mutated requests got a response to exercise the handlers: " + answered);
       assertTrue(usedDirectBytes() < 64 << 20, "direct bytes: " + usedDirectBytes());
     } catch (Exception | AssertionError e) {
       throw new AssertionError("seed: " + seed, e);
     }
   }
 
-  /** Whether it was answered before we lost our patience; it may as well wait, or be closed. */
+  /**
+   * Sends a frame and returns whether a response arrived before the timeout. A delayed response or
+   * a closed connection is also valid.
+   */
   private boolean tell(byte[] frame) throws IOException {
     try (Socket socket = new Socket(broker.address().getAddress(), broker.address().getPort())) {
       socket.setSoTimeout(50);
@@ -101,7 +110,7 @@ class HostileClientsTest {
               ? EXTREMES[random.nextInt(EXTREMES.length)]
               : (byte) (lie[index] ^ (1 << random.nextInt(8)));
     }
-    if (random.nextInt(8) == 0) { // cut, or longer than it says inside
+    if (random.nextInt(8) == 0) { // truncate the frame, or add trailing bytes
       lie = Arrays.copyOf(lie, FIRST_LIE + random.nextInt(2 * (lie.length - FIRST_LIE)));
     }
     ByteBuffer.wrap(lie).putInt(0, lie.length - LENGTH_BYTES);
@@ -109,7 +118,7 @@ class HostileClientsTest {
   }
 
   @Test
-  void framesThatFiveHundredSocketsBeginAndNeverEndCostWhatHasArrived() throws Exception {
+  void incompleteFramesUseMemoryOnlyForReceivedBytes() throws Exception {
     long before = usedDirectBytes();
     List<Socket> sockets = new ArrayList<>();
     try (WireClient honest = new WireClient(broker.address())) {
@@ -123,7 +132,7 @@ class HostileClientsTest {
       }
       greet(honest);
       long grown = usedDirectBytes() - before;
-      assertTrue(grown < 64 << 20, SOCKETS + " beginnings cost " + grown + " bytes");
+      assertTrue(grown < 64 << 20, SOCKETS + " incomplete frames used " + grown + " bytes");
     } finally {
       for (Socket socket : sockets) {
         socket.close();
@@ -132,7 +141,7 @@ class HostileClientsTest {
   }
 
   @Test
-  void aFewSocketsThatSendNearlyAllOfAFrameDoNotUseUpTheMemory() throws Exception {
+  void totalMemoryOfLargeIncompleteFramesIsBounded() throws Exception {
     UnfinishedFrames unfinished = new UnfinishedFrames(64 << 20);
     Reception reception =
         Reception.of(ConnectionLimits.none(), RequestBudget.unbounded(), unfinished);
@@ -149,11 +158,11 @@ class HostileClientsTest {
             socket.getOutputStream().write(new byte[1 << 20]);
           }
         } catch (java.net.SocketException closed) {
-          // it held most
+          // the broker closed the connection that held the most memory
         }
         greet(honest);
         long grown = usedDirectBytes() - before;
-        assertTrue(grown < 150 << 20, i + " sockets cost " + grown + " bytes");
+        assertTrue(grown < 150 << 20, i + " sockets used " + grown + " bytes");
       }
       assertTrue(unfinished.bytes() <= 100 << 20, () -> "held: " + unfinished.bytes());
     } finally {
@@ -164,7 +173,7 @@ class HostileClientsTest {
   }
 
   @Test
-  void theLargestRequestIsReadAndRefusedAndItsMemoryIsGivenBack() throws Exception {
+  void maxSizeRequestGetsResponseAndItsMemoryIsReleased() throws Exception {
     byte[] header = {0, 0, 0, 3, 0, 0, 0, 9, -1, -1}; // Produce v3, no client id
     ByteBuffer body = ByteBuffer.allocate(25);
     body.putShort((short) -1).putShort((short) 1).putInt(1000).putInt(1);

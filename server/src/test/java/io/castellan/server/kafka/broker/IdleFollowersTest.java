@@ -18,9 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A follower's partitions to which nothing happens are not looked at, however often it fetches: it
- * must hear at once of what happens to them all the same. Here nobody looks at all of them now and
- * then, as brokers do.
+ * Tests that a follower is notified promptly of changes to idle partitions, which its incremental
+ * fetches skip. The periodic full scan that a real broker runs is disabled here.
  */
 class IdleFollowersTest {
   private static final int FOLLOWER = 9;
@@ -32,7 +31,7 @@ class IdleFollowersTest {
   private int epoch;
 
   @Test
-  void hearOfRecordsOfTheHighWatermarkAndOfTheLogsStart() throws Exception {
+  void followerLearnsOfNewRecordsHighWatermarkAndLogStartOffset() throws Exception {
     try (DataPath broker = new DataPath(dir);
         WireClient client = new WireClient(broker.address())) {
       broker.createTopic("t", 3, List.of(DataPath.BROKER, FOLLOWER), Map.of());
@@ -57,7 +56,7 @@ class IdleFollowersTest {
     }
   }
 
-  /** The next thing that it is told, after some fetches perhaps, is this. */
+  /** Fetches until a response contains a partition that matches the predicate. */
   private void awaitNews(WireClient client, Predicate<Fetch.Response.PartitionData> expected)
       throws Exception {
     long begun = System.nanoTime();
@@ -66,7 +65,7 @@ class IdleFollowersTest {
         return;
       }
     }
-    throw new AssertionError("not told within a minute");
+    throw new AssertionError("the follower did not receive the update within a minute");
   }
 
   private static void produce(DataPath broker) throws Exception {

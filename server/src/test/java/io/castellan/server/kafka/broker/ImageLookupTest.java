@@ -12,13 +12,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Where consumers are sent. */
+/** Tests the selection of a preferred read replica (KIP-392). */
 final class ImageLookupTest {
   private static final List<Integer> ALL = List.of(1, 2, 3);
 
-  /** KIP-392. */
   @Test
-  void sharesConsumersAmongTheReplicasOfTheirRack() {
+  void spreadsConsumersOverReplicasInTheirRack() {
     ClusterDelta brokers = new ClusterDelta();
     brokers.setBrokers(Map.of(1, broker(1, "a"), 2, broker(2, "b"), 3, broker(3, "b")));
     ClusterImage image = ClusterImage.empty("c").apply(brokers);
@@ -28,7 +27,7 @@ final class ImageLookupTest {
         IntStream.range(-2, 2)
             .mapToObj(choice -> lookup.nearer(ALL, "b", choice))
             .collect(Collectors.toSet()));
-    assertEquals(-1, lookup.nearer(ALL, "a", 5), "it is there itself");
+    assertEquals(-1, lookup.nearer(ALL, "a", 5), "the leader is already in the consumer's rack");
     assertEquals(-1, lookup.nearer(ALL, "c", 5));
   }
 

@@ -22,12 +22,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Listeners of both versions of IP. */
+/** Tests a broker with an IPv4 and an IPv6 listener. */
 class IpVersionsTest {
   @TempDir Path dir;
 
   @Test
-  void clientsOfBothShareATopic() throws Exception {
+  void ipv4AndIpv6ClientsShareTopic() throws Exception {
     byte[] loopback = new byte[16];
     loopback[15] = 1;
     assumeTrue(

@@ -33,7 +33,7 @@ class LagToolTest {
   @TempDir Path dir;
 
   @Test
-  void showsWhatGroupsHaveBeforeThem() throws Exception {
+  void printsGroupLag() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir)) {
       String server = broker.bootstrap();
       produce(server);
@@ -55,13 +55,13 @@ class LagToolTest {
       assertTrue(told(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));
     }
     assertEquals(
-        List.of("castellan: --what: unknown option"), told(2, "--what"), "wrong arguments");
+        List.of("castellan: --what: unknown option"), told(2, "--what"), "invalid arguments");
     assertTrue(
         told(1, "--bootstrap-server", "127.0.0.1:1").get(0).startsWith("castellan: broker at"));
   }
 
   @Test
-  void watchesOnWhenTheBrokerIsRestarted() throws Exception {
+  void watchModeSurvivesBrokerRestart() throws Exception {
     ByteArrayOutputStream shown = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(shown, true, StandardCharsets.UTF_8);
     try (GroupBroker broker = new GroupBroker(dir)) {
@@ -74,7 +74,7 @@ class LagToolTest {
                   LagTool.run(
                       List.of("--bootstrap-server", broker.bootstrap(), "--watch", "1"), out, out);
                 } catch (InterruptedException ended) {
-                  // as it is meant to
+                  // the test stops the tool by interrupting it
                 }
               },
               "watch");
@@ -98,9 +98,9 @@ class LagToolTest {
     }
   }
 
-  @SuppressWarnings("try") // the broker is there to be asked
+  @SuppressWarnings("try") // the broker is used only over the network
   @Test
-  void comesToSecuredListenersAsStocksToolsDo() throws Exception {
+  void connectsToSaslSslListenerWithCommandConfig() throws Exception {
     Path keys = Keytool.make(dir.resolve("keys.p12"), "CN=broker", "ip:127.0.0.1");
     int secured = Ports.free();
     int plain = Ports.free();

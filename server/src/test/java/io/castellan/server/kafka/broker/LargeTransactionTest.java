@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /**
- * A transaction of very many partitions: of 10,000 with {@code -Dcastellan.partitions=10000}, which
- * takes minutes, as every buffer is followed here.
+ * Tests a transaction that spans many partitions. {@code -Dcastellan.partitions=10000} scales it
+ * up, which takes minutes because buffer leak detection is on.
  */
 class LargeTransactionTest {
   private static final int PARTITIONS = Integer.getInteger("castellan.partitions", 300);
@@ -43,7 +43,10 @@ class LargeTransactionTest {
   @TempDir(factory = InMemory.class)
   Path dir;
 
-  /** A partition's first record has a small file forced, which takes a disk minutes here. */
+  /**
+   * Avoids the disk: the first record of each partition fsyncs a small file, which would take
+   * minutes in total.
+   */
   static final class InMemory implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
 
@@ -56,9 +59,9 @@ class LargeTransactionTest {
     }
   }
 
-  /** One that the broker forgets nothing of when it starts again, and one that it has ended. */
+  /** Restarts the broker once during an open transaction and once after an abort. */
   @Test
-  void isWhollyThereAlsoWhenTheBrokerIsRestartedInIt() throws Exception {
+  void largeTransactionStaysAtomicAcrossRestarts() throws Exception {
     try (GroupBroker broker =
             new GroupBroker(
                 dir,
@@ -107,8 +110,9 @@ class LargeTransactionTest {
   }
 
   /**
-   * Who commits is answered before the markers are written; and they are written again when the
-   * broker was stopped before it noted that they are.
+   * Waits until every last stable offset has reached the given offset. EndTxn responds before the
+   * markers are written, and they are written again if the broker stopped before recording their
+   * completion.
    */
   private static void awaitEnds(Admin admin, long end) throws Exception {
     long begunNanos = System.nanoTime();
@@ -150,7 +154,7 @@ class LargeTransactionTest {
     producer.flush();
   }
 
-  /** How many partitions end where, for who reads only what is committed. */
+  /** Returns the number of partitions at each last stable offset. */
   private static Map<Long, Integer> committed(Admin admin) throws Exception {
     Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that use more than they may are made to wait, and are told so. */
+/** Tests that clients over their quota are throttled and receive the throttle time. */
 class LimitedClientsTest {
   private static final int RECORDS = 40;
   private static final ClientQuotaEntity EVERYBODY = new ClientQuotaEntity(entry("user"));
@@ -82,7 +82,7 @@ class LimitedClientsTest {
   }
 
   @Test
-  void producersWaitAndAreTold() throws Exception {
+  void throttlesProducerOverByteRate() throws Exception {
     assertEquals(0, produce());
     limit("producer_byte_rate", 36_000.0);
     assertTrue(produce() > 0);
@@ -93,7 +93,7 @@ class LimitedClientsTest {
   }
 
   @Test
-  void consumersWaitAndMissNothing() throws Exception {
+  void throttlesConsumerWithoutLosingRecords() throws Exception {
     produce();
     limit("consumer_byte_rate", 36_000.0);
     Map<String, Object> settings =
@@ -112,7 +112,7 @@ class LimitedClientsTest {
   }
 
   @Test
-  void membersOfShareGroupsWaitAndGetEachRecordAtItsFirstDelivery() throws Exception {
+  void throttlesShareConsumerWithoutRedeliveries() throws Exception {
     produce();
     admin.alterShareGroupOffsets("g", Map.of(new TopicPartition("t", 0), 0L)).all().get();
     limit("consumer_byte_rate", 30_000.0);
@@ -133,7 +133,7 @@ class LimitedClientsTest {
   }
 
   @Test
-  void topicsBeyondTheRateAreRefused() throws Exception {
+  void rejectsTopicCreationOverControllerMutationRate() throws Exception {
     limit("controller_mutation_rate", 0.01);
     assertEquals(
         Map.of(EVERYBODY, Map.of("controller_mutation_rate", 0.01)),
@@ -143,9 +143,9 @@ class LimitedClientsTest {
     assertInstanceOf(ThrottlingQuotaExceededException.class, refused.getCause());
   }
 
-  /** A ten-thousandth of a thread is less than producing takes. */
+  /** Producing takes more than 0.01% of a thread. */
   @Test
-  void whoTakesTooMuchTimeWaitsAndIsTold() throws Exception {
+  void throttlesClientOverRequestPercentage() throws Exception {
     limit("request_percentage", 0.01);
     Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrap());
     try (KafkaProducer<byte[], byte[]> producer =
@@ -160,9 +160,9 @@ class LimitedClientsTest {
     assertEquals(0, produce());
   }
 
-  /** Those beyond the rate are closed without an answer, and not at once (KIP-612). */
+  /** Connections over the rate are closed after a delay, without a response (KIP-612). */
   @Test
-  void connectionsBeyondTheRateOfAnAddressAreClosed() throws Exception {
+  void closesConnectionsOverIpConnectionRate() throws Exception {
     for (String name : List.of("127.0.0.1", "localhost")) {
       ClientQuotaEntity here = new ClientQuotaEntity(Map.of(ClientQuotaEntity.IP, name));
       limit(here, "connection_creation_rate", 1.0);
@@ -223,7 +223,7 @@ class LimitedClientsTest {
         .get(60, TimeUnit.SECONDS);
   }
 
-  /** Produces 400 kB, and says how long the broker has made us wait at most. */
+  /** Produces 400 kB and returns the maximum throttle time. */
   private double produce() throws Exception {
     Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrap());
     try (KafkaProducer<byte[], byte[]> producer =

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 class ListenersTest {
   private static final String INSIDE = "PLAINTEXT://127.0.0.1:" + Ports.free();
 
-  /** A listener gets another protocol by being removed and added again. */
+  /** Changing a listener's protocol removes the listener and adds it again. */
   @Test
-  void whoCameByARemovedListenerIsNotServedOnWhenItIsSoonBack() throws Exception {
+  void closesConnectionsOfRemovedListenerEvenIfItIsReAdded() throws Exception {
     int port = Ports.free();
     BrokerConfig both = config(INSIDE + ",OUT://127.0.0.1:" + port);
     try (Transport transport = Transport.open("test", 1);
@@ -47,7 +47,7 @@ class ListenersTest {
     try {
       return client.getInputStream().read();
     } catch (SocketException reset) {
-      return -1; // the listener had gone before it took the connection
+      return -1; // the listener was removed before it accepted the connection
     }
   }
 

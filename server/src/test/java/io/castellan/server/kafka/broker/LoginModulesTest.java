@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
 
-/** Which JAAS login modules a listener may run. */
+/** Tests the allowed and disallowed lists of JAAS login modules. */
 class LoginModulesTest {
   private static final String JNDI = "com.sun.security.auth.module.JndiLoginModule";
 
   @Test
-  void aListenerRefusesTheJndiModuleByDefault() {
+  void rejectsJndiLoginModuleByDefault() {
     ListenerSecurity security =
         BrokerConfig.of(
                 Map.of(
@@ -33,7 +33,7 @@ class LoginModulesTest {
   }
 
   @Test
-  void systemPropertiesReplaceTheDefault() {
+  void systemPropertiesOverrideDefaultLoginModuleList() {
     JaasSection jndi = JaasSection.parse("s", JNDI + " required;");
     JaasSection other = JaasSection.parse("s", "a.B required;");
     Properties system = new Properties();

@@ -19,12 +19,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a producer measures of itself is read at the broker (KIP-714). */
+/** Tests that the metrics a producer pushes (KIP-714) appear on the broker's metrics endpoint. */
 class MeasuredClientsTest {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
 
   @Test
-  void clientsPushWhatTheyAreAskedFor(@TempDir Path dir) throws Exception {
+  void exportsMetricsPushedBySubscribedClient(@TempDir Path dir) throws Exception {
     int port;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = socket.getLocalPort();

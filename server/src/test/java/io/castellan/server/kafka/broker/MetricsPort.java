@@ -8,7 +8,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 
-/** Reads what a broker tells Prometheus. */
+/** Scrapes a broker's Prometheus endpoint. */
 final class MetricsPort {
   private MetricsPort() {}
 

@@ -18,7 +18,7 @@ import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import java.util.List;
 
-/** Requests of consumer groups by KIP-848 and of share groups, for {@link SampleRequests}. */
+/** Sample requests of consumer groups (KIP-848) and share groups for {@link SampleRequests}. */
 final class ModernGroupRequests {
   private static final String GROUP = "modern";
   private static final String MEMBER = "AAAAAAAAAAAAAAAAAAAAAQ";

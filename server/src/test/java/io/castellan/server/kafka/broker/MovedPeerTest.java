@@ -15,12 +15,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of three brokers changes the address by which the others know it. */
+/** Tests changing the inter-broker address of one of three brokers. */
 class MovedPeerTest {
   private static final int MOVED = 1;
 
   @Test
-  void theOthersFindItWhereItIsNow(@TempDir Path dir) throws Exception {
+  void otherBrokersConnectToNewAddress(@TempDir Path dir) throws Exception {
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of());
         Admin admin = trio.admin();
         KafkaProducer<Integer, Integer> producer = trio.producer()) {
@@ -46,7 +46,7 @@ class MovedPeerTest {
               admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
                   .anyMatch(node -> node.id() == MOVED && node.port() == port));
       next = BrokerTrio.produce(producer, next, promised);
-      // Who starts anew has no connection to where it was.
+      // A restarted broker has no connection to the old address left.
       for (int id : List.of(0, 2)) {
         trio.stop(id);
         trio.start(id);

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Fetch 0 to 3: what is stored in batches is read as message sets. */
+/** Tests Fetch versions 0 to 3, for which record batches are down-converted to message sets. */
 class OldConsumersTest {
   private static final long TIME = 1_600_000_000_000L;
 
@@ -66,7 +66,7 @@ class OldConsumersTest {
     "3, GZIP",
     "3, LZ4"
   })
-  void readFromEveryOffset(int version, CompressionType codec) throws Exception {
+  void downConvertsFromAnyOffset(int version, CompressionType codec) throws Exception {
     broker.createTopic("t", 1, Map.of());
     for (int batch = 0; batch < 5; batch++) {
       produce(codec, 10 * batch, 10, 20);
@@ -86,7 +86,7 @@ class OldConsumersTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 3})
-  void largeAnswersComeInPartsAndAreReadToTheirEnd(int version) throws Exception {
+  void downConvertsLargeResponsesInChunks(int version) throws Exception {
     broker.createTopic("t", 1, Map.of());
     for (int batch = 0; batch < 40; batch++) {
       produce(batch % 2 == 0 ? CompressionType.NONE : CompressionType.GZIP, 50 * batch, 50, 900);
@@ -105,7 +105,7 @@ class OldConsumersTest {
   }
 
   @Test
-  void upToVersion2AMessageThatIsTooLargeIsCutAndFrom3ItIsWhole() throws Exception {
+  void oversizedMessageIsTruncatedBeforeV3AndCompleteFromV3() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.NONE, 0, 3, 5000);
     for (int version = 0; version < 3; version++) {
@@ -116,7 +116,7 @@ class OldConsumersTest {
   }
 
   @Test
-  void zstdIsRefusedByNameAndWhatStandsBeforeItIsRead() throws Exception {
+  void returnsBatchesBeforeZstdThenUnsupportedCompressionType() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.GZIP, 0, 4, 10);
     produce(CompressionType.ZSTD, 4, 4, 10);
@@ -132,7 +132,7 @@ class OldConsumersTest {
   }
 
   @Test
-  void aTopicMayRefuseConversion() throws Exception {
+  void rejectsOldFetchWhenDownConversionIsDisabled() throws Exception {
     broker.createTopic("t", 1, Map.of("message.downconversion.enable", "false"));
     produce(CompressionType.NONE, 0, 1, 1);
     assertEquals(ErrorCode.UNSUPPORTED_VERSION.code(), fetch(3, 0, 1000, 0).errorCode());
@@ -140,7 +140,7 @@ class OldConsumersTest {
   }
 
   @Test
-  void theEndsOfTransactionsArePassedOverAndWaitedBehind() throws Exception {
+  void skipsTransactionMarkersAndWaitsForNextRecord() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.NONE, 0, 1, 10);
     assertEquals(1, broker.appendAsCoordinator("t", endOfTransaction()));
@@ -170,7 +170,7 @@ class OldConsumersTest {
   }
 
   @Test
-  void oldProducersAndOldConsumersMeet() throws Exception {
+  void oldConsumersReadRecordsOfOldProducers() throws Exception {
     broker.createTopic("t", 1, Map.of());
     int next = 0;
     for (int version = 0; version < 3; version++) {

@@ -12,15 +12,15 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Brokers whose inter.broker.protocol.version is from before 0.11. */
+/** Tests followers whose inter.broker.protocol.version is older than 0.11. */
 class OldFollowersTest {
   private static final int FOLLOWER = 9;
 
   @TempDir Path dir;
 
-  /** Records are rewritten for old consumers; a log of such records would not be its leader's. */
+  /** Down-converted records would make the follower's log differ from the leader's. */
   @Test
-  void noFollowerIsGivenRecordsInAnOlderFormat() throws Exception {
+  void neverDownConvertsForFollowers() throws Exception {
     try (DataPath broker = new DataPath(dir)) {
       broker.createTopic("t", 1, List.of(DataPath.BROKER, FOLLOWER), Map.of());
       try (WireClient client = new WireClient(broker.address())) {

@@ -17,12 +17,15 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Offsets of the clients of 0.8, which version 0 keeps in ZooKeeper. */
+/**
+ * Tests version 0 of OffsetCommit and OffsetFetch, with which Kafka 0.8 clients store offsets in
+ * ZooKeeper.
+ */
 class OldOffsetsTest {
   @TempDir Path dir;
 
   @Test
-  void offsetsOfVersion0AreKeptInZooKeeper() throws Exception {
+  void version0StoresOffsetsInZooKeeper() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir)) {
       createTopic(broker);
       try (WireClient client = client(broker)) {
@@ -42,7 +45,7 @@ class OldOffsetsTest {
   }
 
   @Test
-  void whatIsWrongIsSaidForEachPartition() throws Exception {
+  void version0ReportsErrorsPerPartition() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir)) {
       createTopic(broker);
       try (WireClient client = client(broker)) {

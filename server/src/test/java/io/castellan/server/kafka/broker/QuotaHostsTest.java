@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Limits of connections for hosts that only the name service knows. */
+/** Tests connection quotas that are set by host name. */
 class QuotaHostsTest {
   private static final int MANY = 100;
 
@@ -24,9 +24,9 @@ class QuotaHostsTest {
   private final Map<String, InetAddress> names = new HashMap<>();
   private final QuotaHosts hosts = new QuotaHosts(quotas, lane, Runnable::run, this::addresses);
 
-  /** A machine's name service may begin after the broker. */
+  /** DNS may become available after the broker has started. */
   @Test
-  void whoIsNotKnownAtFirstIsLimitedLater() throws Exception {
+  void appliesQuotaOnceHostBecomesResolvable() throws Exception {
     InetAddress address = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     limit();
     assertEquals(MANY, taken(address));
@@ -38,14 +38,14 @@ class QuotaHostsTest {
   }
 
   @Test
-  void whoeverSetsALimitAgainHasTheHostLookedUpAnew() throws Exception {
+  void settingQuotaAgainResolvesHostAgain() throws Exception {
     InetAddress before = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     InetAddress after = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
     names.put("build", before);
     limit();
     assertEquals(10, taken(before));
 
-    names.clear(); // for a moment, nobody knows
+    names.clear(); // a temporary DNS failure
     limit();
     clock.advanceMs(60_000);
     assertEquals(10, taken(before));
@@ -72,7 +72,7 @@ class QuotaHostsTest {
 
   private void run() {
     while (lane.runOnce() > 0) {
-      // what it has begun
+      // also runs the tasks that those tasks queued
     }
   }
 

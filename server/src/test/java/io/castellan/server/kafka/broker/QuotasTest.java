@@ -17,7 +17,7 @@ class QuotasTest {
   private static final QuotaKey BYTES = QuotaKey.PRODUCER_BYTE_RATE;
 
   @Test
-  void theFilesDefaultLimitsEachClientIdThatHasNoOtherLimit() {
+  void staticDefaultQuotaAppliesToClientsWithoutDynamicQuota() {
     BrokerConfig config =
         BrokerConfig.of(Map.of("zookeeper.connect", "z:2181", "quota.producer.default", "1000"));
     ClientQuotas quotas = Quotas.of(config.clients(), Clock.SYSTEM);

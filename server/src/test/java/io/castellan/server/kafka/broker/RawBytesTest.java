@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Connections that say what they should not, byte by byte. */
+/** Tests malformed and unsupported requests, written to a socket as raw bytes. */
 class RawBytesTest {
   private static final short PRODUCE = 0;
   private static final short METADATA = 3;
@@ -49,7 +49,7 @@ class RawBytesTest {
   }
 
   @Test
-  void aVersionOfApiVersionsThatIsNotServedIsAnsweredInVersionZero() throws Exception {
+  void unsupportedApiVersionsVersionGetsVersionZeroResponse() throws Exception {
     send(request(API_VERSIONS, 6, 41, ByteBuffer.allocate(3)));
     assertEquals(16, in.readInt());
     assertEquals(41, in.readInt());
@@ -60,21 +60,22 @@ class RawBytesTest {
     assertEquals(5, in.readShort());
     send(request(API_VERSIONS, 0, 42, ByteBuffer.allocate(0)));
     in.readInt();
-    assertEquals(42, in.readInt(), "the connection serves on");
+    assertEquals(42, in.readInt(), "the connection stays usable");
     assertEquals(0, in.readShort());
-    assertEquals(11, in.readInt(), "what is served, no more");
+    assertEquals(11, in.readInt(), "only the registered APIs are listed");
   }
 
   @Test
-  void whatIsNotServedClosesTheConnection() throws Exception {
+  void unsupportedApiOrVersionClosesConnection() throws Exception {
     assertCloses(request(999, 0, 1, ByteBuffer.allocate(0)));
     assertCloses(request(METADATA, 14, 1, ByteBuffer.allocate(8)));
     assertCloses(request(1, 19, 1, ByteBuffer.allocate(64)));
-    assertCloses(request(56, 0, 1, ByteBuffer.allocate(8))); // known to the codec, but not served
+    // known to the codec, but without a handler
+    assertCloses(request(56, 0, 1, ByteBuffer.allocate(8)));
   }
 
   @Test
-  void lyingLengthsCloseTheConnection() throws Exception {
+  void invalidLengthsCloseConnection() throws Exception {
     assertCloses(request(METADATA, 1, 1, ByteBuffer.allocate(4).putInt(0, Integer.MAX_VALUE)));
     assertCloses(request(METADATA, 1, 1, ByteBuffer.allocate(2)));
     assertCloses(ByteBuffer.allocate(4).putInt(0, -5));
@@ -83,7 +84,7 @@ class RawBytesTest {
   }
 
   @Test
-  void answersBeforeABadRequestStillArrive() throws Exception {
+  void sendsPendingResponsesBeforeClosingOnBadRequest() throws Exception {
     send(request(API_VERSIONS, 0, 7, ByteBuffer.allocate(0)));
     send(request(999, 0, 8, ByteBuffer.allocate(0)));
     int length = in.readInt();
@@ -93,23 +94,23 @@ class RawBytesTest {
   }
 
   @Test
-  void unacknowledgedRecordsThatAreRefusedCostTheConnection() throws Exception {
+  void failedProduceWithAcksZeroClosesConnection() throws Exception {
     broker.createTopic("t", 1, Map.of());
     ByteBuffer body = ByteBuffer.allocate(200);
     body.putShort((short) -1).putShort((short) 0).putInt(1000); // no transaction, acks=0
     body.putInt(1).putShort((short) 1).put((byte) 't').putInt(1).putInt(0);
-    body.putInt(70).put(new byte[70]).flip(); // no batch at all
+    body.putInt(70).put(new byte[70]).flip(); // not a valid batch
     assertCloses(request(PRODUCE, 3, 9, body));
   }
 
   @Test
-  void damagedRecordsOfOldFormatsAreRefusedByName() throws Exception {
+  void corruptLegacyMessageGetsCorruptMessageError() throws Exception {
     broker.createTopic("t", 1, Map.of());
     ByteBuffer body = ByteBuffer.allocate(200);
     body.putShort((short) 1).putInt(1000);
     body.putInt(1).putShort((short) 1).put((byte) 't').putInt(1).putInt(0);
     byte[] legacy = new byte[70];
-    legacy[11] = 58; // one message of format 1, without a checksum
+    legacy[11] = 58; // one message with magic 1 and no valid checksum
     legacy[16] = 1;
     body.putInt(legacy.length).put(legacy).flip();
     send(request(PRODUCE, 2, 10, body));
@@ -144,7 +145,7 @@ class RawBytesTest {
 
   private void assertCloses(ByteBuffer bytes) throws IOException {
     send(bytes);
-    assertTrue(isClosed(), "open after a bad request");
+    assertTrue(isClosed(), "the connection is still open after a bad request");
     socket.close();
     connect();
   }

@@ -40,14 +40,14 @@ class RegexSearchTest {
         tasks::add, () -> image, (group, result) -> found.putAll(result), this::nanos);
   }
 
-  /** Every name that is looked at may take a while. */
+  /** A clock that advances by {@code stepNanos} on every call, to simulate slow matching. */
   private long nanos() {
     jumpNanos += stepNanos;
     return System.nanoTime() + jumpNanos;
   }
 
   @Test
-  void findsWholeNamesThatTheMemberMaySee() {
+  void matchesWholeNamesOfAuthorizedTopics() {
     search("a1", "a2", "ba1", "a-secret")
         .search("g", Set.of("a.*", "b"), topic -> !topic.equals("a-secret"));
     while (!tasks.isEmpty()) {
@@ -58,7 +58,7 @@ class RegexSearchTest {
   }
 
   @Test
-  void refusesWhatIsNoExpressionOrExplodes() {
+  void rejectsInvalidAndOversizedRegexes() {
     RegexSearch search = search();
     assertTrue(search.isValid("orders-(eu|us)-\\d{1,4}"));
     assertFalse(search.isValid("(["));
@@ -67,9 +67,9 @@ class RegexSearchTest {
     assertFalse(search.isValid("a".repeat(40_000)));
   }
 
-  /** Lanes have small stacks, and what they throw ends the process. */
+  /** Lanes have small stacks, and an uncaught error on a lane stops the process. */
   @Test
-  void refusesGroupsInGroupsWithoutEnd() throws InterruptedException {
+  void rejectsDeeplyNestedGroups() throws InterruptedException {
     RegexSearch search = search();
     List<Boolean> valid = new ArrayList<>();
     Thread lane =
@@ -89,9 +89,9 @@ class RegexSearchTest {
     assertEquals(List.of(true, true, false, true, false), valid);
   }
 
-  /** What may be there or not, over and over: each is a call more while a name is looked at. */
+  /** Each optional element adds a stack frame while a name is matched. */
   @Test
-  void looksForTopicsOnASmallStack() throws InterruptedException {
+  void matchingDoesNotOverflowSmallStack() throws InterruptedException {
     RegexSearch search = search("a".repeat(249), "orders-7");
     List<String> regexes =
         List.of(
@@ -125,9 +125,9 @@ class RegexSearchTest {
     assertEquals(List.of("orders-7"), found.get(regexes.get(regexes.size() - 1)));
   }
 
-  /** Others wait for the executor, and there may be many expressions and many topics. */
+  /** The executor is shared, and there may be many expressions and topics. */
   @Test
-  void letsOthersInBetweenTwoExpressions() {
+  void yieldsExecutorDuringLongSearch() {
     String[] topics = IntStream.range(0, 2_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
     Set<String> regexes = new HashSet<>();
     for (int i = 0; i < 50; i++) {
@@ -142,9 +142,9 @@ class RegexSearchTest {
     assertEquals(regexes, found.keySet());
   }
 
-  /** Else the group would give up the topics that were not looked at. */
+  /** A partial result would make the group revoke the topics that were not checked yet. */
   @Test
-  void whatIsNotFinishedIsNotTold() {
+  void omitsUnfinishedRegexesFromResult() {
     stepNanos = TimeUnit.MILLISECONDS.toNanos(100);
     String[] topics = IntStream.range(0, 150).mapToObj(i -> "t" + i).toArray(String[]::new);
     search(topics).search("g", List.of("t1", "t.*", "t2"), topic -> true);
@@ -156,7 +156,7 @@ class RegexSearchTest {
   }
 
   @Test
-  void aBrokerThatWasStoppedForAWhileGoesOn() {
+  void processPauseDoesNotExhaustTimeBudget() {
     search("t1", "t2").search("g", List.of("t.*"), topic -> true);
     stepNanos = TimeUnit.SECONDS.toNanos(11);
     while (!tasks.isEmpty()) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Repeated entries get the results that Apache Kafka 3.9.2 gives them. */
+/** Tests that duplicate entries in a request get the same results as in Apache Kafka 3.9.2. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RepeatedEntriesTest {
   private GroupBroker broker;
@@ -61,7 +61,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void metadataDescribesATopicOnce() throws IOException {
+  void metadataReturnsDuplicateTopicOnce() throws IOException {
     Metadata.Request request =
         new Metadata.Request(
             thrice(new Metadata.Request.Topic(Uuid.ZERO, "t")), false, false, false);
@@ -71,7 +71,7 @@ class RepeatedEntriesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 100})
-  void fetchReadsAPartitionOnceAsItsLastEntrySays(int times) throws IOException {
+  void fetchUsesLastEntryOfDuplicatePartition(int times) throws IOException {
     List<Fetch.Request.Topic> topics =
         IntStream.range(0, times)
             .mapToObj(
@@ -106,7 +106,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void listOffsetsRefusesAPartitionThatTwoTopicEntriesName() throws IOException {
+  void listOffsetsRejectsDuplicatePartition() throws IOException {
     ListOffsets.Request request =
         new ListOffsets.Request(
             -1,
@@ -123,7 +123,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void deleteRecordsTakesTheLastEntry() throws IOException {
+  void deleteRecordsUsesLastEntryOfDuplicatePartition() throws IOException {
     DeleteRecords.Request request =
         new DeleteRecords.Request(
             thrice(
@@ -141,7 +141,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void incrementalAlterConfigsRefusesARepeatedResource() throws IOException {
+  void incrementalAlterConfigsRejectsDuplicateResource() throws IOException {
     IncrementalAlterConfigs.Request request =
         new IncrementalAlterConfigs.Request(
             thrice(
@@ -162,7 +162,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void alterClientQuotasReportsAnEntityOnce() throws IOException {
+  void alterClientQuotasReturnsDuplicateEntityOnce() throws IOException {
     AlterClientQuotas.Request request =
         new AlterClientQuotas.Request(
             thrice(

@@ -22,14 +22,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A request gets the result that Apache Kafka gives repeated entries. */
+/** Tests that duplicate entries in group requests get the same results as in Apache Kafka. */
 class RepeatedNamesTest {
   private static final int TIMES = 30;
 
   @TempDir Path dir;
 
   @Test
-  void repeatedPartitionsAreMergedAndRepeatedGroupsAreRepeated() throws Exception {
+  void mergesDuplicatePartitionsButRepeatsDuplicateGroups() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         WireClient client = client(broker)) {

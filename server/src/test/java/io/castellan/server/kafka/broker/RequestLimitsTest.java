@@ -43,9 +43,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker with a heap of 256 MB, in a process of its own, is sent requests with very many entries:
- * each array of each API. The full matrix fills them up to the default limits; the usual build
- * lowers the limits to save time.
+ * Sends requests with very many entries, in each array of each API, to a broker process with a 256
+ * MB heap. The full test matrix fills them up to the default limits; the normal build lowers the
+ * limits to save time.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RequestLimitsTest {
@@ -53,7 +53,7 @@ class RequestLimitsTest {
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
   private static final String TOPIC = SampleRequests.TOPIC;
 
-  /** Their limits cannot be lowered, and the samples would depose the controller. */
+  /** Excluded APIs: their limits cannot be lowered, and the samples would fence the controller. */
   private static final Set<ApiKey> CONTROL_PLANE =
       Set.of(
           ApiKey.LEADER_AND_ISR,
@@ -62,7 +62,10 @@ class RequestLimitsTest {
           ApiKey.ALTER_PARTITION,
           ApiKey.CONTROLLED_SHUTDOWN);
 
-  /** The floods may reach their limit on response bytes or changes, which has no error code. */
+  /**
+   * APIs that may first hit the limit on response bytes or on changes, which closes the connection
+   * without an error code.
+   */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(
           ApiKey.DESCRIBE_CONFIGS,
@@ -77,7 +80,7 @@ class RequestLimitsTest {
   private InetSocketAddress address;
   private SampleRequests samples;
 
-  /** Serves until its standard input ends, and fails if a lane did. */
+  /** Runs a broker until standard input is closed, and fails if a lane failed. */
   static final class Server {
     public static void main(String[] arguments) throws Exception {
       Path dir = Path.of(arguments[0]);
@@ -100,7 +103,8 @@ class RequestLimitsTest {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
-                // One test's flood must not suppress the line that the next test looks for.
+                // Disable log rate limiting, so that one test cannot suppress the line that the
+                // next one expects.
                 "-Dcastellan.log.burst=0",
                 "-Dcastellan.request.max.entries=" + MAX_ENTRIES));
     if (!FULL) {
@@ -150,7 +154,10 @@ class RequestLimitsTest {
     }
   }
 
-  /** The response, on a new connection; null if the broker closed that instead. */
+  /**
+   * Sends a request on a new connection and returns the response, or null if the broker closed the
+   * connection.
+   */
   private @Nullable Record ask(ApiKey api, int version, Record request) throws IOException {
     try (WireClient client = new WireClient(address)) {
       int id = client.sendAsIs(api, version, request);
@@ -193,7 +200,7 @@ class RequestLimitsTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> everyArrayIsServedUpToTheLimitAndRejectedBeyondIt() throws IOException {
+  Stream<DynamicTest> acceptsEveryArrayUpToEntryLimitAndRejectsLarger() throws IOException {
     ApiVersions.Response served =
         (ApiVersions.Response)
             Objects.requireNonNull(
@@ -220,7 +227,9 @@ class RequestLimitsTest {
       Record request = flood.request(MAX_ENTRIES - 100, distinct);
       Record response = ask(flood.api(), flood.version(), request);
       if (response == null) {
-        assertTrue(MAY_REACH_OTHER_LIMITS.contains(flood.api()), "closed below the limit");
+        assertTrue(
+            MAY_REACH_OTHER_LIMITS.contains(flood.api()),
+            "the connection was closed below the entry limit");
       }
     }
     Record rejected = ask(flood.api(), flood.version(), flood.request(MAX_ENTRIES + 100, false));
@@ -237,7 +246,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void aResponseAboveTheLimitClosesTheConnectionAndOneBelowItIsSent() throws Exception {
+  void closesConnectionOnlyIfResponseExceedsSizeLimit() throws Exception {
     DescribeConfigs.Request.Resource broker =
         new DescribeConfigs.Request.Resource((byte) 4, "0", null);
     assertNull(
@@ -259,7 +268,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void repeatingALargeResultIsLimitedInProportionToTheRequest() throws Exception {
+  void limitsResponseAmplificationFromDuplicateEntries() throws Exception {
     OffsetCommit.Request.Partition offset =
         new OffsetCommit.Request.Partition(0, 1, -1, -1, "m".repeat(4000));
     ask(
@@ -290,7 +299,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void tooManyNewPartitionsAreRefused() throws IOException {
+  void rejectsTooManyNewPartitions() throws IOException {
     CreateTopics.Response.CreatableTopicResult result = create("many", 50_000);
     assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
     assertTrue(
@@ -298,7 +307,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void aLongGroupIdCountsOnceForEachPartition() throws Exception {
+  void longGroupIdCountsOncePerPartitionTowardsLimit() throws Exception {
     List<OffsetFetch.Request.Topic> topics =
         List.of(new OffsetFetch.Request.Topic(TOPIC, IntStream.range(0, 1000).boxed().toList()));
     OffsetFetch.Response response =
@@ -314,7 +323,7 @@ class RequestLimitsTest {
 
   /** The stale epoch shows that the request was decoded, without changing the broker's state. */
   @Test
-  void theControllersRequestFor200000PartitionsIsDecoded() throws IOException {
+  void decodesUpdateMetadataWith200000Partitions() throws IOException {
     List<Integer> replicas = List.of(1001, 1002, 1003);
     UpdateMetadata.Request.PartitionState state =
         new UpdateMetadata.Request.PartitionState(

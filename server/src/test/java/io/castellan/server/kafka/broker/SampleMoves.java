@@ -10,7 +10,9 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What tools and brokers ask of a controller, none of which moves anything here. */
+/**
+ * Sample requests that tools and brokers send to the controller. None of them changes the cluster.
+ */
 final class SampleMoves {
   private static final int NOBODY = 77;
   private static final int TIMEOUT_MS = 10_000;
@@ -36,7 +38,10 @@ final class SampleMoves {
             TIMEOUT_MS));
   }
 
-  /** To a broker that is not there, of a topic that is not there, and a move that is not there. */
+  /**
+   * Returns reassignments to an unknown broker and of an unknown topic, and the cancellation of one
+   * that is not in progress.
+   */
   static List<AlterPartitionReassignments.Request> alterReassignments() {
     return List.of(
         alterReassignment(SampleRequests.TOPIC, List.of(NOBODY)),

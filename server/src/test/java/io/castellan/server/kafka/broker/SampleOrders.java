@@ -6,7 +6,10 @@ import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import java.util.List;
 
-/** What a controller might say that is none any more, or to a broker that has no such replica. */
+/**
+ * Sample LeaderAndIsr, StopReplica and UpdateMetadata requests, either with a stale epoch or for
+ * replicas that the broker does not host.
+ */
 final class SampleOrders {
   private static final int STALE = 0;
   private static final int NEWEST = 1_000;
@@ -70,7 +73,10 @@ final class SampleOrders {
                     "elsewhere", List.of(new StopReplica.Request.PartitionState(0, -1, false)))));
   }
 
-  /** Only a stale one: what counts would be told to the other tests' clients. */
+  /**
+   * Returns only stale requests, because an accepted one would change the metadata that other tests
+   * see.
+   */
   static List<UpdateMetadata.Request> updateMetadata() {
     return List.of(
         new UpdateMetadata.Request(

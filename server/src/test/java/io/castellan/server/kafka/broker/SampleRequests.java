@@ -43,9 +43,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests of every API, sensible ones and such as provoke each kind of refusal.
+ * Sample requests for every API: valid ones, and ones that trigger each kind of error.
  *
- * @param topicId of the topic {@link #TOPIC}, which has two partitions with records
+ * @param topicId the ID of {@link #TOPIC}, which has two partitions with records
  */
 record SampleRequests(Uuid topicId) {
   static final String TOPIC = "known";
@@ -56,7 +56,10 @@ record SampleRequests(Uuid topicId) {
   private static final byte OF_TOPIC = 2;
   private static final byte OF_BROKER = 4;
 
-  /** The requests to send at a version; empty when this class knows nothing of the API. */
+  /**
+   * Returns the requests to send at a version, or an empty list if there are no samples for the
+   * API.
+   */
   List<? extends Record> of(ApiKey api, int version) {
     return switch (api.displayName()) {
       case "ApiVersions" ->

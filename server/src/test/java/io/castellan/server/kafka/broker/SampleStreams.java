@@ -8,13 +8,16 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Topolog
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
 import java.util.List;
 
-/** What streams applications and their tools ask. */
+/** Sample requests of Kafka Streams applications and their admin tools. */
 final class SampleStreams {
   private static final String GROUP = "streams";
 
   private SampleStreams() {}
 
-  /** A member joins, lives, is fenced, and leaves; one brings what no topics could make right. */
+  /**
+   * Returns heartbeats of a member that joins, heartbeats, is fenced and leaves, plus a join with
+   * an invalid topology.
+   */
   static List<StreamsGroupHeartbeat.Request> heartbeats() {
     Subtopology counts =
         new Subtopology(

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import java.util.List;
 
-/** Requests of the APIs of transactions, in the name of nobody whom a coordinator knows. */
+/** Sample transaction requests from a producer that the coordinator does not know. */
 final class SampleTransactions {
   private static final String ID = "transaction";
   private static final long PRODUCER = 4242;
@@ -18,7 +18,7 @@ final class SampleTransactions {
 
   private SampleTransactions() {}
 
-  /** The requests to send; empty for other APIs. */
+  /** Returns the requests to send, or an empty list for other APIs. */
   static List<? extends Record> of(ApiKey api) {
     return switch (api.displayName()) {
       case "AddPartitionsToTxn" ->

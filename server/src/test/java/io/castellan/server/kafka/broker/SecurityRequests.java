@@ -17,7 +17,7 @@ import io.castellan.kafka.protocol.message.SaslAuthenticate;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import java.util.List;
 
-/** Requests about who one is and what one may do, for {@link SampleRequests}. */
+/** Sample SASL, ACL, SCRAM and delegation token requests for {@link SampleRequests}. */
 final class SecurityRequests {
   private static final byte TOPIC = 2;
   private static final byte ANY = 1;

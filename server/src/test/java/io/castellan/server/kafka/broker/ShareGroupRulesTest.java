@@ -23,7 +23,7 @@ class ShareGroupRulesTest {
   }
 
   @Test
-  void groupsHaveTheWindowOf4UnlessTheBrokerSetsOne() {
+  void maxRecordLocksDefaultsTo2000UnlessBrokerSetsIt() {
     assertEquals(2000, window(Map.of()));
     assertEquals(2000, window(Map.of("group.share.min.partition.max.record.locks", "500")));
     assertEquals(200, window(Map.of("group.share.partition.max.record.locks", "200")));
@@ -34,7 +34,7 @@ class ShareGroupRulesTest {
   }
 
   @Test
-  void whereDeadLettersMayGoChangesWhileTheBrokerRuns() {
+  void deadLetterTopicConfigIsDynamic() {
     assertEquals(new DeadLetterSettings("dlq.", false), rules.deadLetterTopics());
     broker =
         broker(

@@ -22,7 +22,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How far a share group is behind is told where that of consumer groups is. */
+/** Tests that share group lag is reported in the same places as consumer group lag. */
 class ShareLagTest {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final Map<String, String> LINES =
@@ -32,7 +32,7 @@ class ShareLagTest {
           "share.coordinator.state.topic.num.partitions", "1");
 
   @Test
-  void isToldByTheToolAndToPrometheus(@TempDir Path dir) throws Exception {
+  void lagToolAndPrometheusReportShareGroupLag(@TempDir Path dir) throws Exception {
     int metricsPort = Ports.free();
     System.setProperty(MetricsHttp.PORT_PROPERTY, String.valueOf(metricsPort));
     try (GroupBroker broker = new GroupBroker(dir, LINES)) {
@@ -47,7 +47,8 @@ class ShareLagTest {
                 settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
           member.subscribe(List.of("t"));
           long begun = System.nanoTime();
-          while (!lag(broker).contains("sharing t 0")) { // it begins at the end
+          while (!lag(broker).contains("sharing t 0")) {
+            // the group starts at the log end offset
             member.poll(Duration.ofMillis(100));
             assertTrue(System.nanoTime() - begun < LIMIT_NANOS, lag(broker));
           }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What share groups and their members are refused. */
+/** Tests the limits and errors of share groups and share sessions. */
 class ShareLimitsTest {
   private static final String GROUP = "g";
   private static final int MAX_SIZE = 10;
@@ -62,7 +62,7 @@ class ShareLimitsTest {
   }
 
   @Test
-  void aSessionTakesItsNextEpochOnlyAndNoneAfterItsEnd() throws IOException {
+  void shareSessionAcceptsOnlyNextEpochUntilClosed() throws IOException {
     assertEquals(ErrorCode.SHARE_SESSION_NOT_FOUND, fetch("a", 1));
     assertEquals(ErrorCode.NONE, fetch("a", BEGIN));
     assertEquals(ErrorCode.INVALID_SHARE_SESSION_EPOCH, fetch("a", 2));
@@ -77,7 +77,7 @@ class ShareLimitsTest {
   }
 
   @Test
-  void aSessionBeyondTheLimitBeginsWhenAnotherEndsOrLosesItsConnection() throws Exception {
+  void sessionOverLimitIsAcceptedAfterAnotherClosesOrDisconnects() throws Exception {
     assertEquals(ErrorCode.NONE, fetch("a", BEGIN));
     assertEquals(ErrorCode.SHARE_SESSION_LIMIT_REACHED, fetch("b", BEGIN));
     assertEquals(ErrorCode.NONE, fetch("a", BEGIN));
@@ -89,8 +89,9 @@ class ShareLimitsTest {
   }
 
   @Test
-  void aFullGroupTakesItsMembersAgainAndAnotherWhenOneHasLeft() throws Exception {
-    admin.listConsumerGroupOffsets(GROUP).all().get(); // so that there is a coordinator
+  void fullGroupAcceptsOnlyExistingMembersUntilOneLeaves() throws Exception {
+    // waits until the coordinator is available
+    admin.listConsumerGroupOffsets(GROUP).all().get();
     for (int i = 0; i < MAX_SIZE; i++) {
       assertEquals(ErrorCode.NONE, heartbeat("m" + i, BEGIN));
     }
@@ -101,7 +102,7 @@ class ShareLimitsTest {
   }
 
   @Test
-  void anAdminMakesNoShareGroupOfAnother() throws Exception {
+  void alterShareGroupOffsetsRejectsConsumerGroup() throws Exception {
     TopicPartition read = new TopicPartition("t", 0);
     admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
     admin.alterConsumerGroupOffsets(GROUP, Map.of(read, new OffsetAndMetadata(0))).all().get();
@@ -113,7 +114,7 @@ class ShareLimitsTest {
   }
 
   @Test
-  void theWindowIsDescribedAsItHolds() throws Exception {
+  void describeConfigsReportsEffectiveMaxRecordLocks() throws Exception {
     ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, GROUP);
     ConfigEntry window =
         admin

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that do not read, ask too much at once or nothing at all, or vanish in the middle. */
+/** Tests clients that do not read, pipeline many requests, stay idle or disconnect abruptly. */
 class SlowClientsTest {
   private static final int BATCH_BYTES = 1 << 20;
   private static final int BATCHES = 24;
@@ -54,7 +54,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void thousandsOfRequestsAtOnceAreAnsweredInOrder() throws Exception {
+  void respondsToPipelinedRequestsInOrder() throws Exception {
     int count = 10_000;
     try (WireClient client = new WireClient(broker.address())) {
       ApiVersions.Request request = new ApiVersions.Request("test", "1.0", null, -1);
@@ -79,7 +79,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void aClientThatDoesNotReadHoldsUpNobodyElse() throws Exception {
+  void clientThatDoesNotReadDoesNotBlockOthers() throws Exception {
     fill();
     List<WireClient> slow = new ArrayList<>();
     try (WireClient quick = new WireClient(broker.address())) {
@@ -96,7 +96,8 @@ class SlowClientsTest {
         assertTrue(recordBytes(answer) > 20 * BATCH_BYTES);
       }
       Fetch.Response late = (Fetch.Response) slow.get(0).receive(ApiKey.FETCH, 12, 1);
-      assertTrue(recordBytes(late) > 20 * BATCH_BYTES, "it gets what it asked for once it reads");
+      assertTrue(
+          recordBytes(late) > 20 * BATCH_BYTES, "the slow client gets its response once it reads");
     } finally {
       for (WireClient client : slow) {
         client.close();
@@ -107,7 +108,7 @@ class SlowClientsTest {
   /** A slice that is never released keeps its file open after the log is closed. */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void whoeverVanishesWhileItIsSentToLetsGoOfTheFiles() throws Exception {
+  void connectionResetDuringSendReleasesSegmentFiles() throws Exception {
     fill();
     for (int i = 0; i < 10; i++) {
       WireClient client = new WireClient(broker.address(), 4096);
@@ -115,7 +116,8 @@ class SlowClientsTest {
         client.send(ApiKey.FETCH, 12, fetch("t", 1, 100));
       }
       client.send(ApiKey.FETCH, 12, fetch("empty", 1, FOREVER_MS));
-      client.send(ApiKey.FETCH, 12, fetch("t", 1, 100)); // is read, but may not be answered yet
+      // its data is read, but the response is queued behind the delayed fetch
+      client.send(ApiKey.FETCH, 12, fetch("t", 1, 100));
       client.reset();
     }
     try (WireClient client = new WireClient(broker.address())) {
@@ -129,9 +131,8 @@ class SlowClientsTest {
     start();
   }
 
-  /** {@code connections.max.idle.ms}. */
   @Test
-  void whoeverAsksNothingIsSentAwayAndWhoeverWaitsForRecordsIsNot() throws Exception {
+  void idleTimeoutClosesIdleConnectionButNotDelayedFetch() throws Exception {
     broker.close();
     broker = new DataPath(dir, Reception.unlimited(), 200);
     broker.createTopic("empty", 1, Map.of());
@@ -147,9 +148,9 @@ class SlowClientsTest {
     }
   }
 
-  /** Else it would ask for the same again and again. */
+  /** If the connection were closed as idle, the client would repeat the same fetch forever. */
   @Test
-  void whoeverTakesLongForAnAnswerGetsAllOfIt() throws Exception {
+  void slowReaderIsNotClosedAsIdle() throws Exception {
     fill();
     broker.close();
     broker = new DataPath(dir, Reception.unlimited(), 1_000);
@@ -165,9 +166,10 @@ class SlowClientsTest {
       assertTrue(left > 20 * BATCH_BYTES);
       while (left > 0) {
         int taken = in.readNBytes(Math.min(left, BATCH_BYTES)).length;
-        assertTrue(taken > 0, left + " bytes never came");
+        assertTrue(taken > 0, left + " bytes were not received");
         left -= taken;
-        TimeUnit.MILLISECONDS.sleep(120); // all of it takes some idle times
+        // reading the whole response takes several idle timeouts
+        TimeUnit.MILLISECONDS.sleep(120);
       }
     }
   }

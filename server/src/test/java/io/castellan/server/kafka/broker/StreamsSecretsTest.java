@@ -26,7 +26,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may see a streams group, and not the topics that it reads and makes. */
+/**
+ * Tests a client that may describe a streams group but not the group's source or internal topics.
+ */
 class StreamsSecretsTest {
   private static final Map<String, String> RULES =
       Map.of(
@@ -34,7 +36,7 @@ class StreamsSecretsTest {
           "allow.everyone.if.no.acl.found", "true");
 
   @Test
-  void isToldNothingOfThem(@TempDir Path root) throws Exception {
+  void describeHidesGroupDetailsWithoutTopicAuthorization(@TempDir Path root) throws Exception {
     try (GroupBroker broker = new GroupBroker(root, RULES);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         WireClient client = client(broker)) {
@@ -69,7 +71,7 @@ class StreamsSecretsTest {
   }
 
   private static ErrorCode join(WireClient client) throws Exception {
-    client.ask( // which makes the topic that groups are kept in
+    client.ask( // creates the offsets topic
         FindCoordinator.Response.class,
         ApiKey.FIND_COORDINATOR,
         3,

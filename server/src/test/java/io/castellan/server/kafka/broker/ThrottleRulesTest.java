@@ -20,7 +20,7 @@ class ThrottleRulesTest {
   private final ThrottleRules rules = new ThrottleRules(() -> image, BROKER, "follower");
 
   @Test
-  void holdsBackTheReplicasThatASettingNames() {
+  void throttlesOnlyListedReplicas() {
     assertFalse(concerns(0));
     hold("0:1,1:2, 12:2,2:12");
     assertEquals(
@@ -36,9 +36,12 @@ class ThrottleRulesTest {
     assertFalse(concerns(1));
   }
 
-  /** Every fetch asks for each partition that lags, and the tool names them all in one setting. */
+  /**
+   * Every fetch checks each lagging partition, and the reassignment tool lists all of them in one
+   * config value.
+   */
   @Test
-  void asksForTwentyThousandReplicasAtNoCost() {
+  void checksTwentyThousandThrottledReplicasQuickly() {
     int partitions = 20_000;
     hold(
         IntStream.range(0, partitions)

@@ -23,14 +23,14 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics that get the name of one that was deleted. */
+/** Tests a topic that is created with the name of a deleted topic. */
 class TopicsMadeAgainTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
   @TempDir Path dir;
 
   @Test
-  void aKillLeavesThemAllTheirRecords() throws Exception {
+  void recreatedTopicKeepsAllRecordsAfterKill() throws Exception {
     try (GroupBroker broker = new GroupBroker(dir)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
         create(admin);
@@ -40,7 +40,7 @@ class TopicsMadeAgainTest {
             .all()
             .get(20, TimeUnit.SECONDS);
         assertEquals(List.of("5", "6", "7", "8", "9"), read(broker));
-        broker.restart(); // which writes down where the log begins
+        broker.restart(); // checkpoints the log start offset
         admin.deleteTopics(List.of("t")).all().get(20, TimeUnit.SECONDS);
         create(admin);
       }
@@ -50,7 +50,7 @@ class TopicsMadeAgainTest {
     }
   }
 
-  /** The name is free a little after the topic was deleted. */
+  /** Retries the creation, because the name becomes available shortly after the deletion. */
   private static void create(Admin admin) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (true) {
@@ -64,7 +64,7 @@ class TopicsMadeAgainTest {
         if (!(refused.getCause() instanceof TopicExistsException)) {
           throw refused;
         }
-        assertTrue(System.nanoTime() < deadline, "the topic is still there");
+        assertTrue(System.nanoTime() < deadline, "the old topic still exists");
       }
     }
   }

@@ -19,11 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A broker in a cluster that has to suit brokers before 2.8, whose topics have no ids. */
+/**
+ * Tests a broker whose inter-broker protocol version is too old for topic IDs (2.8) or for the new
+ * group protocols (3.4).
+ */
 class TopicsWithoutIdsTest {
 
   @Test
-  void newProducersWriteToThemByName(@TempDir Path root) throws Exception {
+  void newProducerWritesByTopicName(@TempDir Path root) throws Exception {
     try (GroupBroker broker =
             new GroupBroker(root, Map.of("inter.broker.protocol.version", "2.7"));
         KafkaProducer<String, String> producer =
@@ -36,11 +39,13 @@ class TopicsWithoutIdsTest {
     }
   }
 
-  /** Its members would be given nothing; and brokers before 3.4 cannot read what it would write. */
+  /**
+   * Without topic IDs its members would get no assignment, and brokers before 3.4 cannot read its
+   * records.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"2.7", "3.3"})
-  void noConsumerGroupOfTheNewProtocolIsOffered(String protocol, @TempDir Path root)
-      throws Exception {
+  void consumerGroupProtocolIsDisabled(String protocol, @TempDir Path root) throws Exception {
     try (GroupBroker broker =
             new GroupBroker(root, Map.of("inter.broker.protocol.version", protocol));
         KafkaConsumer<String, String> consumer =

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Transactions as a partition sees them: batches, markers, and who may read what when. */
+/** Tests transactional batches, markers and read_committed visibility on a single partition. */
 class TransactionMarkersTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
@@ -49,7 +49,7 @@ class TransactionMarkersTest {
   }
 
   @Test
-  void showsCommittedReadersWhatIsCommittedAndNothingElse() throws Exception {
+  void readCommittedReturnsOnlyCommittedRecords() throws Exception {
     try (WireClient client = new WireClient(broker.address())) {
       assertEquals(0, produce(1, 0, 0, "aborted"));
       assertEquals(0, produce(2, 0, 0, "committed"));
@@ -61,7 +61,7 @@ class TransactionMarkersTest {
               .sorted()
               .toList());
       assertEquals(0, end(client, 2, 0, true, 5));
-      // The first transaction is open still, and everything after its start waits for it.
+      // The first transaction is still open, so the last stable offset stays at its start.
       assertEquals(0, lastStableOffset());
       assertEquals(0, end(client, 1, 0, false, 5));
       assertEquals(4, lastStableOffset());
@@ -73,7 +73,7 @@ class TransactionMarkersTest {
   }
 
   @Test
-  void refusesMarkersOfFencedCoordinatorsAndProducers() throws Exception {
+  void rejectsMarkersFromFencedCoordinatorOrProducer() throws Exception {
     try (WireClient client = new WireClient(broker.address())) {
       assertEquals(0, produce(1, 3, 0, "first"));
       assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH.code(), end(client, 1, 2, true, 5));
@@ -83,7 +83,10 @@ class TransactionMarkersTest {
     }
   }
 
-  /** Past the handler, which takes no transactional batches as long as there is no coordinator. */
+  /**
+   * Appends directly to the partition, because the handler rejects transactional batches without a
+   * coordinator.
+   */
   private short produce(long producer, int epoch, int sequence, String value) throws Exception {
     ByteBuf batch = Unpooled.buffer();
     new RecordBatchBuilder(batch)

@@ -26,12 +26,12 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three brokers go on although something that they need does not answer. */
+/** Tests that a three-broker cluster keeps working when a disk, a broker or ZooKeeper fails. */
 class TrioFaultsTest {
   @TempDir Path dir;
 
   @Test
-  void aFollowerWhoseDiskHangsLeavesTheIsrAndComesBack() throws Exception {
+  void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
       trio.stop(2);
@@ -58,7 +58,7 @@ class TrioFaultsTest {
   }
 
   @Test
-  void aFollowerBehindTheStartOfItsLeadersLogBeginsAnewThere() throws Exception {
+  void followerBehindLeaderLogStartOffsetRestartsFromIt() throws Exception {
     Set<Integer> kept = new TreeSet<>();
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of());
         Admin admin = trio.admin();
@@ -83,7 +83,7 @@ class TrioFaultsTest {
   }
 
   @Test
-  void aBrokerThatWasAwayLeadsAgainWithoutBeingToldTo() throws Exception {
+  void restartedBrokerRegainsPreferredLeadership() throws Exception {
     Map<String, String> hasty = Map.of("leader.imbalance.check.interval.seconds", "1");
     try (BrokerTrio trio = new BrokerTrio(dir, hasty);
         Admin admin = trio.admin()) {
@@ -99,7 +99,7 @@ class TrioFaultsTest {
   }
 
   @Test
-  void aFollowerWithoutRoomLeavesTheIsrAndComesBackWhenThereIsSome() throws Exception {
+  void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
       FaultyDisk disk = faultyDisk(trio);
@@ -122,7 +122,7 @@ class TrioFaultsTest {
   }
 
   @Test
-  void othersLeadWhatLiesInADirectoryThatFails() throws Exception {
+  void movesLeadershipOffFailedLogDirectory() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of())) {
       FaultyDisk disk = faultyDisk(trio);
@@ -163,11 +163,13 @@ class TrioFaultsTest {
       if (topic != null && topic.partitions().stream().allMatch(expected)) {
         return;
       }
-      assertTrue(System.nanoTime() - begun < BrokerTrio.LIMIT_NANOS, () -> "found: " + topic);
+      assertTrue(
+          System.nanoTime() - begun < BrokerTrio.LIMIT_NANOS,
+          () -> "partitions did not reach the expected state: " + topic);
     }
   }
 
-  /** The third broker's, with two log directories. */
+  /** Restarts broker 2 with two log directories on a faulty disk. */
   private static FaultyDisk faultyDisk(BrokerTrio trio) throws Exception {
     trio.stop(2);
     FaultyDisk disk = FaultyDisk.over(Files.createDirectories(trio.directory(2)));
@@ -181,9 +183,9 @@ class TrioFaultsTest {
         config -> withLogsIn(config, List.of(disk.root().resolve("a"), disk.root().resolve("b"))));
   }
 
-  /** As when the majority of an ensemble is lost. */
+  /** Simulates an ensemble that has lost its quorum. */
   @Test
-  void brokersServeWhileZooKeeperIsGone() throws Exception {
+  void brokersKeepServingWhileZooKeeperIsDown() throws Exception {
     Set<Integer> promised = new TreeSet<>();
     try (BrokerTrio trio = new BrokerTrio(dir, Map.of());
         Admin admin = trio.admin();

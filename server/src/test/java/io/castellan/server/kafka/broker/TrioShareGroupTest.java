@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A share group whose members, state and records are with different brokers. */
+/**
+ * Tests a share group whose group coordinator, share coordinator and partition leaders are
+ * different brokers.
+ */
 class TrioShareGroupTest {
   private static final String GROUP = "sharing";
   private static final String MEMBERS = "__consumer_offsets";
@@ -65,7 +68,7 @@ class TrioShareGroupTest {
   }
 
   @Test
-  void getsAllRecordsAndNoAcknowledgedOneAgainWhileBrokersStopInTurn() throws Exception {
+  void deliversAllRecordsAndNoAcknowledgedOneTwiceDuringRollingRestart() throws Exception {
     try (KafkaShareConsumer<Integer, Integer> member = member()) {
       readAll(member);
       for (int id = 0; id < 3; id++) {
@@ -82,7 +85,7 @@ class TrioShareGroupTest {
   }
 
   @Test
-  void hasItsOffsetsListedAlteredAndDeleted() throws Exception {
+  void listsAltersAndDeletesShareGroupOffsets() throws Exception {
     assertEquals(everywhere(0), offsets());
     try (KafkaShareConsumer<Integer, Integer> member = member()) {
       readAll(member);
@@ -126,7 +129,7 @@ class TrioShareGroupTest {
     return member;
   }
 
-  /** Reads until the group's state says that all is done. */
+  /** Consumes until the group's lag is zero. */
   private void readAll(KafkaShareConsumer<Integer, Integer> member) throws Exception {
     BrokerTrio.await(
         () -> {
@@ -138,7 +141,9 @@ class TrioShareGroupTest {
   private void readSome(KafkaShareConsumer<Integer, Integer> member) {
     ConsumerRecords<Integer, Integer> records = member.poll(Duration.ofMillis(100));
     for (ConsumerRecord<Integer, Integer> record : records) {
-      assertFalse(acknowledged.contains(record.value()), () -> "again: " + record);
+      assertFalse(
+          acknowledged.contains(record.value()),
+          () -> "acknowledged record was redelivered: " + record);
       delivered.add(record.value());
     }
     member
@@ -160,7 +165,7 @@ class TrioShareGroupTest {
                 .allMatch(group -> group.members().isEmpty()));
   }
 
-  /** Where the group begins, in the partitions in which it has a state. */
+  /** Returns the start offset of each partition for which the group has state. */
   private Map<TopicPartition, Long> offsets() throws Exception {
     return listed(SharePartitionOffsetInfo::startOffset);
   }

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The second version of transactions (KIP-890), in which leaders tell the coordinator of
- * partitions.
+ * Tests transaction version 2 (KIP-890), in which partition leaders add partitions to the
+ * transaction.
  */
 class TrioTransactionsTest {
   private static final String FEATURE = "transaction.version";
@@ -38,7 +38,7 @@ class TrioTransactionsTest {
   private int next;
 
   @Test
-  void commitsAndAbortsRecordsAndOffsetsWhileBrokersStopInTurn(@TempDir Path dir) throws Exception {
+  void commitsAndAbortsRecordsAndOffsetsDuringRollingRestart(@TempDir Path dir) throws Exception {
     try (BrokerTrio trio = new BrokerTrio(dir, LINES);
         Admin admin = trio.admin()) {
       BrokerTrio.create(admin, OFFSETS, 0);
@@ -68,7 +68,11 @@ class TrioTransactionsTest {
       BrokerTrio.await(() -> trio.read().containsAll(committed));
       trio.assertHolds(committed);
       int epoch = admin.describeTransactions(List.of("x")).description("x").get().producerEpoch();
-      assertTrue(epoch >= 6, "epoch: " + epoch + " (expected: a new one for each transaction)");
+      assertTrue(
+          epoch >= 6,
+          "expected an epoch bump for each transaction, but the epoch is "
+              + epoch
+              + " (expected: a new one for each transaction)");
     }
   }
 
@@ -88,7 +92,7 @@ class TrioTransactionsTest {
     }
   }
 
-  /** Begins a transaction with some numbers, and with the offset that is returned. */
+  /** Begins a transaction, produces records in it, and returns the offset that it commits. */
   private OffsetAndMetadata begin(
       KafkaProducer<Integer, Integer> producer, ConsumerGroupMetadata group, Set<Integer> numbers)
       throws Exception {

@@ -20,20 +20,22 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What somebody has written to the coordinators' topics who may. */
+/** Tests records that a privileged client has produced directly to the coordinators' topics. */
 class UnreadableRecordsTest {
   private static final Map<TopicPartition, OffsetAndMetadata> OFFSETS =
       Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(42));
   private static final int PARTITIONS = 3;
 
-  /** A key cut short, one of a kind to come, one that claims to be long, and an empty one. */
+  /**
+   * A truncated key, a key of an unknown type, a key with an excessive length, and an empty key.
+   */
   private static final List<byte[]> KEYS =
       List.of(new byte[] {1}, new byte[] {0, 99, 0}, new byte[] {0, 1, 127, 1, 'g'}, new byte[0]);
 
   @TempDir Path dir;
 
   @Test
-  void keepNothingElseFromBeingServed() throws Exception {
+  void skipsUnreadableRecordsAndLoadsTheRest() throws Exception {
     int port = Ports.free();
     System.setProperty(MetricsHttp.PORT_PROPERTY, String.valueOf(port));
     try (GroupBroker broker = new GroupBroker(dir)) {
@@ -59,7 +61,7 @@ class UnreadableRecordsTest {
           "castellan_unreadable_coordinator_records_total " + PARTITIONS * KEYS.size() + ".0\n";
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
       String text = MetricsPort.read(port);
-      while (!text.contains(line)) { // the other partitions may still be read
+      while (!text.contains(line)) { // the other partitions may still be loading
         assertTrue(System.nanoTime() < deadline, text);
         text = MetricsPort.read(port);
       }
@@ -69,7 +71,7 @@ class UnreadableRecordsTest {
   }
 
   @Test
-  void aTransactionInTheLogOfTransactionsIsOneLikeOthers() throws Exception {
+  void loadsTransactionLogThatContainsTransactionalRecords() throws Exception {
     Map<String, String> onePartition =
         Map.of(
             "transaction.state.log.num.partitions", "1",
@@ -92,7 +94,7 @@ class UnreadableRecordsTest {
     }
   }
 
-  /** One that calls itself as those do who may write to internal topics. */
+  /** Returns a producer with the client ID that is allowed to write to internal topics. */
   private static KafkaProducer<byte[], byte[]> producer(
       GroupBroker broker, Map<String, Object> further) {
     Map<String, Object> config = new HashMap<>(further);

@@ -26,7 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that speaks any API in any version, one request after the other. */
+/** A blocking test client that can send any Kafka API in any version. */
 final class WireClient implements AutoCloseable {
   private static final int SOON_MS = 20_000;
 
@@ -43,7 +43,9 @@ final class WireClient implements AutoCloseable {
   }
 
   /**
-   * @param receiveBytes how much the system takes in while nobody reads
+   * Connects to a broker.
+   *
+   * @param receiveBytes the size of the socket receive buffer
    */
   WireClient(InetSocketAddress address, int receiveBytes) throws IOException {
     socket = new Socket();
@@ -54,32 +56,35 @@ final class WireClient implements AutoCloseable {
   }
 
   /**
-   * Ask, and read the answer to its last byte.
+   * Sends a request and reads its complete response.
    *
-   * @param responseType the class of the answers to {@code api}
-   * @param request what the version cannot say of it is left out
+   * @param responseType the response class of {@code api}
+   * @param request the request; fields that the version lacks are omitted
    */
   <R extends Record> R ask(Class<R> responseType, ApiKey api, int version, Record request)
       throws IOException {
     return responseType.cast(receive(api, version, send(api, version, request)));
   }
 
-  /** Send a request without waiting for its answer, and return its correlation id. */
+  /** Sends a request without waiting for the response, and returns its correlation ID. */
   int send(ApiKey api, int version, Record request) throws IOException {
     socket.getOutputStream().write(frame(api, version, "wire-client", request));
     return correlationId;
   }
 
-  /** Sends a request that has only the fields of its version, which is faster for a large one. */
+  /**
+   * Sends a request that already has only the fields of its version, which is faster for a large
+   * one.
+   */
   int sendAsIs(ApiKey api, int version, Record request) throws IOException {
     socket.getOutputStream().write(write(api, version, "wire-client", request));
     return correlationId;
   }
 
   /**
-   * Send a request whose text is not UTF-8, and wait for the connection to be closed.
+   * Sends a request with invalid UTF-8 and waits for the broker to close the connection.
    *
-   * @param clientId every 0x01 in it, and in the request, is sent as 0xFF
+   * @param clientId the client ID; every 0x01 byte in it and in the request is sent as 0xFF
    */
   void sendGarbled(ApiKey api, int version, String clientId, Record request) throws IOException {
     byte[] frame = frame(api, version, clientId, request);
@@ -88,17 +93,18 @@ final class WireClient implements AutoCloseable {
     }
     socket.getOutputStream().write(frame);
     if (in.read() != -1) {
-      throw new AssertionError(api + " v" + version + ": answered instead of closed");
+      throw new AssertionError(
+          api + " v" + version + ": expected the connection to close, but got a response");
     }
   }
 
-  /** The bytes of a request, its length included. */
+  /** Returns the encoded request, including its length prefix. */
   byte[] frame(ApiKey api, int version, String clientId, Record request) {
     return write(
         api, version, clientId, fit(MessageSchema.of(request.getClass(), version), request));
   }
 
-  @SuppressWarnings("unchecked") // a record is of its own class
+  @SuppressWarnings("unchecked") // request.getClass() is a Class of Q
   private <Q extends Record> byte[] write(ApiKey api, int version, String clientId, Q request) {
     List<Object> parts = new ArrayList<>();
     OutboundFrame.request(
@@ -116,20 +122,29 @@ final class WireClient implements AutoCloseable {
     return ByteBufUtil.getBytes(frame);
   }
 
-  /** Read the next answer to its last byte; it must be that to the request of the id. */
+  /**
+   * Reads the next response and checks that it has the expected correlation ID and no trailing
+   * bytes.
+   */
   Record receive(ApiKey api, int version, int expectedId) throws IOException {
     byte[] bytes;
     try {
       bytes = new byte[in.readInt()];
     } catch (EOFException closed) {
-      throw new AssertionError(api + " v" + version + ": closed instead of answered", closed);
+      throw new AssertionError(
+          api + " v" + version + ": expected a response, but the connection was closed", closed);
     }
     in.readFully(bytes);
     ByteBuf frame = Unpooled.wrappedBuffer(bytes);
     ResponseHeader header = ResponseHeader.read(frame, api.responseHeaderVersion(version));
     Record response = codecs.of(responseType(api), version).read(frame);
     if (header.correlationId() != expectedId || frame.isReadable()) {
-      throw new AssertionError(api + " v" + version + ": not the answer's end: " + response);
+      throw new AssertionError(
+          api
+              + " v"
+              + version
+              + ": wrong correlation ID or trailing bytes in response: "
+              + response);
     }
     return response;
   }
@@ -143,7 +158,7 @@ final class WireClient implements AutoCloseable {
     }
   }
 
-  /** The same message with the default in every field that a version does not have. */
+  /** Returns a copy of the message with the default value in every field that the version lacks. */
   static <T extends Record> T fit(MessageSchema schema, T message) {
     RecordComponent[] components = message.getClass().getRecordComponents();
     @Nullable Object[] values = new @Nullable Object[components.length];
@@ -153,7 +168,7 @@ final class WireClient implements AutoCloseable {
         boolean sayable = field.present() && (value != null || field.nullable());
         values[field.index()] = sayable ? fit(field.type(), value) : field.defaultValue();
       }
-      @SuppressWarnings("unchecked") // a record is of its own class
+      @SuppressWarnings("unchecked") // message.getClass() is a Class of T
       Constructor<T> canonical =
           (Constructor<T>)
               message
@@ -178,7 +193,9 @@ final class WireClient implements AutoCloseable {
     return value;
   }
 
-  /** Go without a farewell, as a process that is killed with unread input does. */
+  /**
+   * Closes the connection with a TCP reset, as happens when a process is killed with unread input.
+   */
   void reset() throws IOException {
     socket.setOption(StandardSocketOptions.SO_LINGER, 0);
     socket.close();

@@ -1,4 +1,4 @@
-/** The data path end to end, with the stock client and with raw bytes. */
+/** End-to-end tests of the broker, using Apache Kafka's clients and raw requests. */
 @NullMarked
 package io.castellan.server.kafka.broker;
 
