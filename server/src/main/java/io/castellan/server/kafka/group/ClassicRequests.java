@@ -13,7 +13,10 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What members ask for by the classic protocol. Owned by its shard. */
+/**
+ * Routes JoinGroup, SyncGroup, Heartbeat and LeaveGroup requests to their group. Owned by its
+ * shard.
+ */
 public final class ClassicRequests {
   private final GroupTable groups;
   private final GroupEvents events;
@@ -25,7 +28,7 @@ public final class ClassicRequests {
     this.events = events;
   }
 
-  /** See {@link ClassicGroup#join}. */
+  /** Handles a JoinGroup request; see {@link ClassicGroup#join}. */
   public void join(
       String groupId, JoinRequest request, Consumer<JoinResult> answer, long nowMs, Effects out) {
     if (groupId.isEmpty()) {
@@ -58,13 +61,16 @@ public final class ClassicRequests {
           answer, JoinResult.refused(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
     }
     if (!known && entry.isAbandoned()) {
-      groups.remove(entry); // its first member was refused
+      groups.remove(entry); // the group's first member was rejected
       return;
     }
     groups.arm(entry);
   }
 
-  /** Who comes first to a group without members says which kind it is. */
+  /**
+   * Replaces an empty group of another type with a classic group. The first member to join an empty
+   * group determines its type.
+   */
   private void leaveToClassic(GroupEntry entry, long nowMs, Effects out) {
     Group before = entry.group;
     ClassicGroup successor = groups.classics().create(before.id(), nowMs);
@@ -73,7 +79,7 @@ public final class ClassicRequests {
     entry.group = successor;
   }
 
-  /** See {@link ClassicGroup#sync}. */
+  /** Handles a SyncGroup request; see {@link ClassicGroup#sync}. */
   public void sync(
       String groupId, SyncRequest request, Consumer<SyncResult> answer, long nowMs, Effects out) {
     GroupEntry entry = groups.get(groupId);
@@ -88,7 +94,10 @@ public final class ClassicRequests {
     }
   }
 
-  /** The leader's first sync of a generation is answered once all have their parts. */
+  /**
+   * Wraps the callback of the leader's first SyncGroup in a generation, so that its success counts
+   * as a completed rebalance.
+   */
   private Consumer<SyncResult> counting(
       ClassicGroup group, SyncRequest request, Consumer<SyncResult> answer) {
     if (request.assignments().isEmpty() || group.state() != GroupState.COMPLETING_REBALANCE) {
@@ -102,7 +111,7 @@ public final class ClassicRequests {
     };
   }
 
-  /** See {@link ClassicGroup#heartbeat}. */
+  /** Handles a Heartbeat request; see {@link ClassicGroup#heartbeat}. */
   public ErrorCode heartbeat(
       String groupId, String memberId, @Nullable String instanceId, int generation, long nowMs) {
     GroupEntry entry = groups.get(groupId);
@@ -117,7 +126,7 @@ public final class ClassicRequests {
     return missing(groupId);
   }
 
-  /** See {@link ClassicGroup#leave}. */
+  /** Handles one member of a LeaveGroup request; see {@link ClassicGroup#leave}. */
   public void leave(
       String groupId,
       String memberId,

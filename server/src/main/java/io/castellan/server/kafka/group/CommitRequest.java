@@ -7,13 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offsets to commit in a group's name.
+ * A request to commit offsets for a group.
  *
- * @param producer in whose transaction they are committed; null outside one
+ * @param producer the transactional producer; null for a non-transactional commit
  */
 public record CommitRequest(
     Committer by, Effects.@Nullable Producer producer, List<Offset> offsets) {
 
-  /** One partition's. */
+  /** The offset to commit for one partition. */
   public record Offset(TopicPartition partition, CommittedOffset committed) {}
 }

@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How groups and their offsets end: by an admin, with their topics, or past their retention. Owned
- * by its shard's lane.
+ * Deletes groups and committed offsets on an admin request, on topic deletion, or when their
+ * retention expires. Owned by its shard's lane.
  *
- * <p>An offset is gone once its tombstone is in the log. Commits that are written before that come
- * into force before, those that follow it afterwards: the shard says what the log says. What an
- * open transaction has committed gets a tombstone, too, or its marker would bring it back.
+ * <p>An offset is removed from memory only after its tombstone is committed. Offset commits and
+ * deletions take effect in log order, so the shard's state always matches the log. Pending
+ * transactional offsets also get a tombstone; otherwise the commit marker would restore them.
  */
 final class GroupDeletions {
   private static final Logger log = LoggerFactory.getLogger(GroupDeletions.class);
@@ -44,10 +44,10 @@ final class GroupDeletions {
   }
 
   /**
-   * Delete a group that has no members, and its offsets.
+   * Deletes an empty group and its offsets.
    *
-   * @param answer gets {@code NONE} once that is in the log, {@code GROUP_ID_NOT_FOUND}, {@code
-   *     NON_EMPTY_GROUP}, or why it could not be written
+   * @param answer receives {@code NONE} once the tombstones are committed, or {@code
+   *     GROUP_ID_NOT_FOUND}, {@code NON_EMPTY_GROUP}, or the append error
    */
   void deleteGroup(String groupId, Consumer<ErrorCode> answer, long nowMs, Effects out) {
     GroupEntry entry = groups.get(groupId);
@@ -101,12 +101,11 @@ final class GroupDeletions {
   }
 
   /**
-   * Delete offsets of a group (KIP-496). Those of topics that members of a consumer group subscribe
-   * to are kept, with {@code GROUP_SUBSCRIBED_TO_TOPIC}; an offset that was never committed counts
-   * as deleted. A classic group without members goes with its last offset, as on a stock broker
-   * with ZooKeeper.
+   * Deletes offsets of a group (KIP-496). Offsets of subscribed topics are kept and reported as
+   * {@code GROUP_SUBSCRIBED_TO_TOPIC}; an offset that was never committed counts as deleted. An
+   * empty classic group is deleted with its last offset, as in Apache Kafka in ZooKeeper mode.
    *
-   * @param answer gets the outcome once it is in the log
+   * @param answer receives the result once the tombstones are committed
    */
   void deleteOffsets(
       String groupId,
@@ -147,7 +146,8 @@ final class GroupDeletions {
             events.onDeleted(doomed.size());
             if (!doomed.isEmpty()) {
               log.info(
-                  "Deleted committed offsets on an OffsetDelete request group={} offsets={} topics={}",
+                  "Deleted committed offsets on an OffsetDelete request group={} offsets={}"
+                      + " topics={}",
                   groupId,
                   doomed.size(),
                   topics(doomed));
@@ -173,7 +173,10 @@ final class GroupDeletions {
     }
   }
 
-  /** The group may be gone by now, and another one of its name be there. */
+  /**
+   * Removes offsets from memory. Looks the group up again, because it may have been deleted or
+   * recreated during the append.
+   */
   private void remove(String groupId, Collection<TopicPartition> partitions) {
     GroupEntry entry = groups.get(groupId);
     if (entry != null) {
@@ -181,7 +184,9 @@ final class GroupDeletions {
     }
   }
 
-  /** Goes on at once when there is nothing to write. */
+  /**
+   * Appends the records and then runs the callback; runs it immediately if there are no records.
+   */
   private static void whenWritten(
       List<CoordinatorRecord> records, Effects.Committed then, long nowMs, Effects out) {
     if (records.isEmpty()) {
@@ -191,7 +196,7 @@ final class GroupDeletions {
     }
   }
 
-  /** Topics are gone: so is all that groups know of them but for offsets. */
+  /** Removes all group state for deleted topics, except committed offsets. */
   void forgetTopics(Set<Uuid> topics, long nowMs, Effects out) {
     for (GroupEntry entry : groups.all()) {
       entry.group.onTopicsGone(topics, nowMs, out);
@@ -199,7 +204,7 @@ final class GroupDeletions {
     }
   }
 
-  /** Topics are gone: so are the offsets that were committed for them. */
+  /** Deletes the committed offsets of deleted partitions. */
   void forgetPartitions(Collection<TopicPartition> partitions, Effects out) {
     Set<TopicPartition> gone = Set.copyOf(partitions);
     Map<String, List<TopicPartition>> open =
@@ -210,13 +215,13 @@ final class GroupDeletions {
       open.remove(entry.group.id());
       drop(entry.group.id(), doomed, out);
     }
-    // Groups that have nothing else are not in the table before the transaction ends.
+    // A group that has only pending offsets is not registered until the transaction commits.
     open.forEach((groupId, doomed) -> drop(groupId, doomed, out));
   }
 
   /**
-   * Offsets that are past their retention go, and then groups that hold nothing any more. What a
-   * transaction is about to renew stays.
+   * Deletes expired offsets, and then groups with no members and no offsets. An offset with a
+   * pending transactional commit does not expire.
    */
   void checkRetention(long nowMs, Effects out) {
     Map<String, List<TopicPartition>> open = pending.find((id, partition) -> true);
@@ -243,7 +248,9 @@ final class GroupDeletions {
           (nowMs, next) -> {
             events.onExpired(expired.size());
             log.info(
-                "Deleted expired offsets; consumers of these partitions will start at auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer group={} offsets={} retentionMs={} topics={}",
+                "Deleted expired offsets; consumers of these partitions will start at"
+                    + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
+                    + " group={} offsets={} retentionMs={} topics={}",
                 entry.group.id(),
                 expired.size(),
                 settings.offsetsRetentionMs(),
@@ -254,7 +261,7 @@ final class GroupDeletions {
     }
   }
 
-  /** What follows once offsets are gone. */
+  /** Runs after the offsets have been deleted. */
   private interface Dropped {
     void then(long nowMs, Effects next);
   }
@@ -266,7 +273,8 @@ final class GroupDeletions {
           partitions,
           (nowMs, next) ->
               log.info(
-                  "Deleted committed offsets because their topics were deleted group={} offsets={} topics={}",
+                  "Deleted committed offsets because their topics were deleted group={} offsets={}"
+                      + " topics={}",
                   groupId,
                   partitions.size(),
                   topics(partitions)),
@@ -274,7 +282,10 @@ final class GroupDeletions {
     }
   }
 
-  /** If the tombstones are not stored, the offsets stay until the next check. */
+  /**
+   * Appends tombstones and then removes the offsets. If the append fails, the offsets stay until
+   * the next expiration check.
+   */
   private void dropThen(
       String groupId, Collection<TopicPartition> partitions, Dropped dropped, Effects out) {
     out.append(

@@ -11,24 +11,27 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 
-/** A group and its offsets. Owned by its shard. */
+/** A group and its committed offsets. Owned by its shard. */
 final class GroupEntry {
-  /** Another one when it has changed its protocol; its name stays. */
+  /** The group. Replaced by another instance with the same id when the group changes its type. */
   Group group;
 
   Map<TopicPartition, CommittedOffset> offsets = new HashMap<>();
 
-  /** The commits that are on their way into the log, oldest first. */
+  /** The offset commits that are being appended to the log, oldest first. */
   final Queue<CommitRequest> committing = new ArrayDeque<>(1);
 
-  /** For when the shard's alarm clock has it; {@link Long#MAX_VALUE} while it has not. */
+  /**
+   * The deadline at which the group is scheduled in the shard's timer; {@link Long#MAX_VALUE} if it
+   * is not scheduled.
+   */
   long alarmMs = Long.MAX_VALUE;
 
   GroupEntry(Group group) {
     this.group = group;
   }
 
-  /** More offsets, in a map that belongs to this group from now on. */
+  /** Adds offsets and takes ownership of the map. */
   void takeOffsets(Map<TopicPartition, CommittedOffset> more) {
     if (offsets.isEmpty()) {
       offsets = more;
@@ -38,9 +41,9 @@ final class GroupEntry {
   }
 
   /**
-   * The offsets that are past their retention: since when it counts is the group's to say, and of
-   * any group since the commit when the committer itself set the end. Not those that are being
-   * committed: the tombstone would stand behind them.
+   * Returns the expired offsets. The group determines when retention starts, unless the client set
+   * an explicit expiration time. Offsets with an in-flight commit are excluded, because the
+   * tombstone would follow that commit in the log.
    */
   List<TopicPartition> expiredOffsets(long retentionMs, long nowMs) {
     Group.Retention retention = group.retention();
@@ -61,7 +64,7 @@ final class GroupEntry {
     return expired;
   }
 
-  /** Nobody in it, nothing held, nobody expected. */
+  /** Returns whether the group has no members, offsets, in-flight commits or pending members. */
   boolean isAbandoned() {
     return group.isEmpty() && offsets.isEmpty() && committing.isEmpty() && !group.expectsMembers();
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
-/** Told of what is counted. Called on the lanes of all shards. */
+/** Receives the events that group coordinator metrics count. Called on the lanes of all shards. */
 public interface GroupEvents {
-  /** Nobody counts. */
+  /** A listener that ignores all events. */
   GroupEvents IGNORED =
       new GroupEvents() {
         @Override
@@ -18,15 +18,15 @@ public interface GroupEvents {
         public void onRebalanced() {}
       };
 
-  /** So many offsets have been committed at once. */
+  /** Called after an offset commit, with the number of offsets committed. */
   void onCommitted(int offsets);
 
-  /** So many offsets were kept for as long as they had to be. */
+  /** Called with the number of offsets deleted because their retention expired. */
   void onExpired(int offsets);
 
-  /** So many offsets were deleted by an admin, of a group that stays. */
+  /** Called with the number of offsets deleted by an OffsetDelete request. */
   void onDeleted(int offsets);
 
-  /** All members of a classic group have their parts. */
+  /** Called when a classic group completes a rebalance. */
   void onRebalanced();
 }

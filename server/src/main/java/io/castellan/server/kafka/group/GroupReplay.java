@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a log says of groups and offsets, until it is read to its end. Used by one thread. */
+/**
+ * Accumulates groups and offsets from {@code __consumer_offsets} records until the log is fully
+ * replayed. Not thread-safe.
+ */
 final class GroupReplay {
   private final GroupTable groups;
   private final Map<String, GroupSnapshot> storedGroups = new HashMap<>();
@@ -36,12 +39,13 @@ final class GroupReplay {
     ByteBuf read = value == null ? null : Unpooled.wrappedBuffer(value);
     GroupKind kind = GroupKind.ofKey(version);
     if (kind == null) {
-      throw new IllegalArgumentException("kind of record: " + version + " (expected: 0 to 23)");
+      throw new IllegalArgumentException(
+          "Unknown __consumer_offsets record type " + version + " (expected: 0 to 23)");
     }
     if (kind != GroupKind.CLASSIC && !groups.serves(kind)) {
       return;
     }
-    // Whatever the kind, its keys are the group's name and at most one more.
+    // For every group type, a key holds the group id and at most one more string.
     String groupId = text(in);
     if (kind != GroupKind.CLASSIC) {
       modernGroups
@@ -59,7 +63,7 @@ final class GroupReplay {
     return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
   }
 
-  /** The log is read: its groups come to life. */
+  /** Installs the replayed groups and offsets in the shard once the log is fully loaded. */
   void finish(long nowMs, Effects out) {
     storedGroups.values().forEach(stored -> groups.restore(stored, nowMs, out));
     modernGroups
@@ -70,7 +74,8 @@ final class GroupReplay {
                     .values()
                     .forEach(
                         group -> {
-                          // Of two groups of a name, one without members was to be deleted.
+                          // If two groups have the same id, the empty one is left over from an
+                          // incomplete deletion.
                           GroupEntry other = groups.get(group.id());
                           boolean outdone =
                               group.isEmpty() && other != null && !other.group.isEmpty();
@@ -82,7 +87,10 @@ final class GroupReplay {
     finishTransaction(nowMs);
   }
 
-  /** What was replayed are the offsets of a transaction, and nothing else counts: take them in. */
+  /**
+   * Applies the replayed offsets of a committed transaction and discards any other replayed
+   * records.
+   */
   void finishTransaction(long nowMs) {
     storedOffsets.giveTo(
         (groupId, offsets) -> groups.getOrCreate(groupId, nowMs).takeOffsets(offsets));

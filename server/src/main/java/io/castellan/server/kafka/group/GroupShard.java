@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The groups behind one partition of {@code __consumer_offsets}. Owned by its lane. */
+/** The group coordinator state of one {@code __consumer_offsets} partition. Owned by its lane. */
 public final class GroupShard implements Shard {
   private final long retentionCheckMs;
   private final Supplier<ErrorCode> admission;
@@ -35,9 +35,10 @@ public final class GroupShard implements Shard {
   private long nextRetentionCheckMs = Long.MAX_VALUE;
 
   /**
+   * Creates a shard without metrics or a member metadata limit.
+   *
    * @param retentionCheckMs {@code offsets.retention.check.interval.ms}
-   * @param classics makes classic groups
-   * @param factories for each kind of group that is served besides classic ones
+   * @param factories a factory for each enabled group type other than classic
    */
   public GroupShard(
       ClassicGroups classics,
@@ -53,11 +54,11 @@ public final class GroupShard implements Shard {
   }
 
   /**
-   * The same.
+   * Creates a shard.
    *
-   * @param events told of what groups do
-   * @param admission what the first member of a group is told whose coordinator assigns
-   * @param budget shared by all shards of the broker
+   * @param admission returns {@code NONE} if a consumer, share or streams group may be created, or
+   *     the error for its first member
+   * @param budget the member metadata budget shared by all shards of the broker
    */
   public GroupShard(
       ClassicGroups classics,
@@ -77,26 +78,26 @@ public final class GroupShard implements Shard {
     this.replay = new GroupReplay(groups);
   }
 
-  // ---- requests of members ----
+  // ---- member requests ----
 
-  /** JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
+  /** Returns the entry point for JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
   public ClassicRequests classic() {
     return classic;
   }
 
-  /** What is asked of a group whose coordinator assigns. */
+  /** An action on a consumer, share or streams group. */
   public interface Request<G extends ModernGroup> {
-    /** On the shard's lane. */
+    /** Runs the action on the shard's lane. */
     void run(G group);
   }
 
   /**
-   * Put a request to a group whose coordinator assigns. A group without members may become one of
-   * another kind.
+   * Runs an action on a consumer, share or streams group. An empty group of another type may be
+   * converted.
    *
-   * @param type its class, which belongs to the kind
-   * @param joins whether the group is made if there is none, or only offsets under its name
-   * @param refused told instead that there is no group of this kind, or why none may begin
+   * @param type the class that implements the group type
+   * @param joins whether to create the group if it does not exist or holds only offsets
+   * @param refused called instead of the action if no group of this type exists or can be created
    */
   public <G extends ModernGroup> void ask(
       String groupId,
@@ -120,13 +121,13 @@ public final class GroupShard implements Shard {
       return;
     }
     G group = type.cast(groups.make(groupId, kind));
-    // Whoever was promised an id by a classic group may use it in any other.
+    // Pending members of a classic group can use their member ids in any other group type.
     boolean vacant =
         before != null
             && before.isEmpty()
             && (before.kind() == GroupKind.CLASSIC || !before.expectsMembers());
     if (before != null && vacant) {
-      // A classic record may be there that an earlier coordinator could not take out.
+      // The log may hold a classic group record that a previous coordinator failed to delete.
       group.replace(
           before instanceof ClassicGroup classic ? classic.allTombstones() : before.tombstones());
     } else if (before != null && !group.adopt(before, nowMs, out)) {
@@ -135,7 +136,7 @@ public final class GroupShard implements Shard {
     }
     GroupEntry entry = groups.put(group);
     request.run(group);
-    if (!group.isStored()) { // its first member was refused
+    if (!group.isStored()) { // the group's first member was rejected
       if (before == null) {
         groups.remove(entry);
       } else {
@@ -145,14 +146,14 @@ public final class GroupShard implements Shard {
     groups.arm(entry);
   }
 
-  /** Whether there is a group of any kind, or offsets, under a name. */
+  /** Returns whether a group of any type, or committed offsets, exist under the group id. */
   public boolean knows(String groupId) {
     return groups.get(groupId) != null;
   }
 
   // ---- offsets ----
 
-  /** See {@link OffsetCommits#commit}. */
+  /** Commits offsets; see {@link OffsetCommits#commit}. */
   public void commit(
       String groupId,
       CommitRequest request,
@@ -162,21 +163,20 @@ public final class GroupShard implements Shard {
     commits.commit(groupId, request, answer, nowMs, out);
   }
 
-  /** What a group committed; empty when there is no such group. */
+  /** Returns a group's committed offsets; empty if the group does not exist. */
   public Map<TopicPartition, CommittedOffset> offsets(String groupId) {
     GroupEntry entry = groups.get(groupId);
     return entry == null ? Map.of() : Map.copyOf(entry.offsets);
   }
 
-  /** What a group committed for one partition, or null. */
+  /** Returns a group's committed offset for one partition, or null. */
   public @Nullable CommittedOffset offset(String groupId, TopicPartition partition) {
     GroupEntry entry = groups.get(groupId);
     return entry == null ? null : entry.offsets.get(partition);
   }
 
   /**
-   * Whether a transaction that is open has an offset for a partition, which may count any moment
-   * (KIP-447).
+   * Returns whether an open transaction has a pending offset commit for the partition (KIP-447).
    */
   public boolean isUnstable(String groupId, TopicPartition partition) {
     return pending.contain(groupId, partition);
@@ -184,23 +184,23 @@ public final class GroupShard implements Shard {
 
   // ---- administration ----
 
-  /** All groups. */
+  /** Returns all groups of this shard. */
   public Collection<Group> groups() {
     return groups.all().stream().map(entry -> entry.group).toList();
   }
 
-  /** A group, or null. */
+  /** Returns the group, or null if it does not exist. */
   public @Nullable Group group(String groupId) {
     GroupEntry entry = groups.get(groupId);
     return entry == null ? null : entry.group;
   }
 
-  /** See {@link GroupDeletions#deleteGroup}. */
+  /** Deletes a group; see {@link GroupDeletions#deleteGroup}. */
   public void deleteGroup(String groupId, Consumer<ErrorCode> answer, long nowMs, Effects out) {
     deletions.deleteGroup(groupId, answer, nowMs, out);
   }
 
-  /** See {@link GroupDeletions#deleteOffsets}. */
+  /** Deletes offsets; see {@link GroupDeletions#deleteOffsets}. */
   public void deleteOffsets(
       String groupId,
       Collection<TopicPartition> partitions,
@@ -210,12 +210,12 @@ public final class GroupShard implements Shard {
     deletions.deleteOffsets(groupId, partitions, answer, nowMs, out);
   }
 
-  /** Topics are gone: so are the offsets that were committed for them. */
+  /** Deletes the committed offsets of deleted partitions. */
   public void forgetPartitions(Collection<TopicPartition> partitions, Effects out) {
     deletions.forgetPartitions(partitions, out);
   }
 
-  /** Topics are gone: so is what groups have done with them. */
+  /** Removes all group state for deleted topics, except committed offsets. */
   public void forgetTopics(Set<Uuid> topics, long nowMs, Effects out) {
     deletions.forgetTopics(topics, nowMs, out);
   }
@@ -228,15 +228,15 @@ public final class GroupShard implements Shard {
   }
 
   /**
-   * A group that goes on from an offset which is lost then reads some records twice, as it may at
-   * any failure; and it goes on reading while too few replicas are in sync.
+   * Returns false. Losing an offset commit only makes a group consume some records again, as any
+   * failure can, and groups should keep consuming while the partition is below its min ISR.
    */
   @Override
   public boolean waitsForReplicas() {
     return false;
   }
 
-  /** Else the offsets of a week could seem to be years old. */
+  /** Returns true. Otherwise a wall clock jump could make recent offsets look expired. */
   @Override
   public boolean startsOverWhenClockIsSet() {
     return true;
@@ -265,7 +265,7 @@ public final class GroupShard implements Shard {
     nextRetentionCheckMs = Long.MAX_VALUE;
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of a shard, by name, and when each wants to be woken. Owned by its shard's lane. */
+/**
+ * The groups of a shard by group id, with a timer queue of their next deadlines. Owned by its
+ * shard's lane.
+ */
 final class GroupTable {
   private final ClassicGroups classics;
   private final Map<GroupKind, ModernGroup.Factory> factories;
@@ -32,7 +35,6 @@ final class GroupTable {
     this.factories = factories;
   }
 
-  /** Makes classic groups. */
   ClassicGroups classics() {
     return classics;
   }
@@ -41,7 +43,9 @@ final class GroupTable {
     return groups.get(groupId);
   }
 
-  /** A group that is not there yet is one that only holds offsets. */
+  /**
+   * Returns the group's entry, creating an empty classic group to hold offsets if there is none.
+   */
   GroupEntry getOrCreate(String groupId, long nowMs) {
     GroupEntry entry = groups.get(groupId);
     if (entry == null) {
@@ -57,7 +61,9 @@ final class GroupTable {
     group.onLoaded(classics.settings().maxMembers(), nowMs, out);
   }
 
-  /** Put a group into its place; the offsets there are its own. */
+  /**
+   * Registers a group. It replaces any group with the same id and inherits that group's offsets.
+   */
   GroupEntry put(Group group) {
     GroupEntry entry = groups.get(group.id());
     if (entry == null) {
@@ -69,16 +75,16 @@ final class GroupTable {
     return entry;
   }
 
-  /** Whether there are groups of a kind whose coordinator assigns. */
+  /** Returns whether a group type other than classic is enabled. */
   boolean serves(GroupKind kind) {
     return factories.containsKey(kind);
   }
 
-  /** Make a group of such a kind; it has no place yet. */
+  /** Creates a consumer, share or streams group without registering it. */
   ModernGroup make(String groupId, GroupKind kind) {
     ModernGroup.Factory factory = factories.get(kind);
     if (factory == null) {
-      throw new IllegalArgumentException("kind of group: " + kind);
+      throw new IllegalArgumentException("Group type is not enabled: " + kind);
     }
     return factory.create(
         groupId,
@@ -98,12 +104,12 @@ final class GroupTable {
         });
   }
 
-  /** Whether it was there. */
+  /** Removes the entry and returns whether it was registered. */
   boolean remove(GroupEntry entry) {
     return groups.remove(entry.group.id(), entry);
   }
 
-  /** A copy, for loops that remove. */
+  /** Returns a copy of all entries, so that the caller can remove groups while iterating. */
   List<GroupEntry> all() {
     return List.copyOf(groups.values());
   }
@@ -113,7 +119,10 @@ final class GroupTable {
     alarms.clear();
   }
 
-  /** After whatever may have changed when a group wants to be woken. */
+  /**
+   * Schedules the group's timer. Must be called after anything that may have changed its next
+   * deadline.
+   */
   void arm(GroupEntry entry) {
     arm(entry, entry.group.wakeAtMs());
   }
@@ -125,7 +134,7 @@ final class GroupTable {
     }
   }
 
-  /** When {@link #onTime} wants to be called. */
+  /** Returns the time at which {@link #onTime} must next be called. */
   long wakeAtMs() {
     Alarm first = alarms.peek();
     return first == null ? Long.MAX_VALUE : first.timeMs;
@@ -136,10 +145,11 @@ final class GroupTable {
     while ((due = alarms.peek()) != null && due.timeMs <= nowMs) {
       alarms.poll();
       GroupEntry entry = due.entry;
-      if (entry.alarmMs == due.timeMs) { // else an earlier alarm has served it already
+      if (entry.alarmMs == due.timeMs) {
+        // otherwise an earlier timer entry superseded this one
         entry.alarmMs = Long.MAX_VALUE;
         entry.group.onTime(nowMs, out);
-        // Whatever its members have asked for, no group keeps the lane for itself.
+        // Wait at least 1 ms, so that tiny client timeouts cannot make a group monopolize the lane.
         arm(entry, Math.max(entry.group.wakeAtMs(), nowMs + 1));
       }
     }

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the heap that members of classic groups hold with large JoinGroup metadata, over all
- * shards of a broker. A member keeps its metadata until it leaves, also if the group is too large
- * to be written to the log. Joins with metadata of a usual size are always admitted. Any thread.
+ * Bounds the heap that members of classic groups hold with large JoinGroup metadata, across all
+ * shards of a broker. A member keeps its metadata until it leaves, even if the group is too large
+ * to be written to the log. Joins with metadata of a normal size are always admitted. Thread-safe.
  */
 public final class MemberMetadataBudget {
   private static final Logger log = LoggerFactory.getLogger(MemberMetadataBudget.class);
@@ -23,7 +23,9 @@ public final class MemberMetadataBudget {
   private final LongUnaryOperator addAndGet;
 
   /**
-   * @param addAndGet adds to the bytes in use and returns their sum; called on the lanes of all
+   * Creates a budget.
+   *
+   * @param addAndGet adds to the bytes in use and returns the new total; called on the lanes of all
    *     shards
    */
   public MemberMetadataBudget(long maxBytes, LongUnaryOperator addAndGet) {
@@ -45,7 +47,10 @@ public final class MemberMetadataBudget {
       this.groups = groups;
     }
 
-    /** Whether a join fits. One that does not enlarge its member's metadata always does. */
+    /**
+     * Returns whether a join fits in the budget. A join that does not enlarge the member's metadata
+     * always fits.
+     */
     boolean admit(ClassicGroup group, JoinRequest request) {
       if (request.metadataBytes() <= LARGE_BYTES) {
         return true;
@@ -55,7 +60,9 @@ public final class MemberMetadataBudget {
       if (growth > 0 && usedBytes + growth > maxBytes) {
         if (!rejecting) {
           log.warn(
-              "Rejecting JoinGroup requests with large metadata, because group members already hold too much of it. Their clients will retry. Raise the broker's heap or -D{} group={} client={} requestBytes={} usedBytes={} maxBytes={}",
+              "Rejecting JoinGroup requests with large metadata, because group members already hold"
+                  + " too much of it. Their clients will retry. Raise the broker's heap or -D{}"
+                  + " group={} client={} requestBytes={} usedBytes={} maxBytes={}",
               RequestLimits.HELD_BYTES,
               group.id(),
               request.clientId(),
@@ -71,7 +78,7 @@ public final class MemberMetadataBudget {
       return true;
     }
 
-    /** To be called after members may have come or gone. */
+    /** Recomputes the bytes in use. Must be called after members may have joined or left. */
     void update() {
       if (largeGroups.isEmpty()) {
         return;

@@ -17,11 +17,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offsets that groups commit. A commit takes effect, and can be fetched, once it is in the log.
- * Owned by its shard's lane.
+ * Handles offset commits. A commit takes effect, and can be fetched, once its records are committed
+ * to the log. Owned by its shard's lane.
  */
 final class OffsetCommits {
-  /** Each record's key repeats the group and the topic, so the keys can dwarf the request. */
+  /**
+   * Limit on the total key size of one commit. Each key repeats the group id and topic, so the keys
+   * can be far larger than the request.
+   */
   private final int maxKeyBytes = RequestLimits.get().client().maxCopiedBytes();
 
   private final GroupTable groups;
@@ -35,9 +38,9 @@ final class OffsetCommits {
   }
 
   /**
-   * Commit offsets.
+   * Commits offsets.
    *
-   * @param answer gets an error code for each offset, in the request's order
+   * @param answer receives an error code for each offset, in request order
    */
   void commit(
       String groupId,
@@ -88,10 +91,11 @@ final class OffsetCommits {
               continue;
             }
             checked.set(i, appendError);
-            // Those of a transaction are replayed when it is committed.
+            // Transactional offsets are applied by replay when the transaction commits.
             if (appendError == ErrorCode.NONE && producer == null) {
               CommitRequest.Offset offset = request.offsets().get(i);
-              // The group may have been deleted while the offsets were written: the log has them.
+              // Recreate the group if it was deleted during the append, because the log has the
+              // offsets.
               groups
                   .getOrCreate(groupId, laterMs)
                   .offsets
@@ -113,7 +117,7 @@ final class OffsetCommits {
         && by.generation() < 0
         && by.memberId().isEmpty()
         && by.instanceId() == null) {
-      // Producers from before KIP-447 name no member, and are believed.
+      // Producers older than KIP-447 send no member information, so they cannot be validated.
       return CommitCheck.all(ErrorCode.NONE);
     }
     if (entry != null) {

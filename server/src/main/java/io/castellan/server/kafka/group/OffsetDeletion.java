@@ -4,5 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
 import java.util.Map;
 
-/** What became of an OffsetDelete: one error for all, or one for each partition. */
+/**
+ * The result of an OffsetDelete request: a top-level error, or an error code for each partition.
+ */
 public record OffsetDeletion(ErrorCode error, Map<TopicPartition, ErrorCode> partitions) {}

@@ -11,16 +11,17 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed offsets as records of {@code __consumer_offsets}. Writes the versions that brokers from
- * 2.1 on write, so that any of them can take the partition over; reads all of them.
+ * Serializes committed offsets as {@code __consumer_offsets} records. Writes the versions that
+ * Apache Kafka 2.1 and later write, so that any such broker can take over the partition. Reads all
+ * versions.
  */
 final class OffsetRecords {
-  /** The last version of the key that is about an offset. */
+  /** The highest key version that denotes an offset commit record. */
   static final short LAST_KEY_VERSION = 1;
 
   private static final short VALUE_VERSION = 3;
 
-  /** The last version with a place for an explicit end; a committer that sets one is that old. */
+  /** The last value version with an expiration timestamp. Only old clients set one. */
   private static final short EXPIRING_VALUE_VERSION = 1;
 
   private OffsetRecords() {}
@@ -55,7 +56,7 @@ final class OffsetRecords {
         offset.expireTimestamp());
   }
 
-  /** What an offset is about; null for a key that is none of an offset. */
+  /** Parses an offset commit key; returns null for any other key. */
   static OffsetCommitRecord.@Nullable Key readKey(Bytes key) {
     ByteBuf in = key.asByteBuf();
     short version = in.readableBytes() < Short.BYTES ? -1 : in.readShort();

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
-/** Where groups live. */
+/** Constants for the internal offsets topic. */
 public final class OffsetsTopic {
-  /** The topic that groups and their offsets are kept in. */
+  /** The topic that stores group metadata and committed offsets. */
   public static final String NAME = "__consumer_offsets";
 
   private OffsetsTopic() {}

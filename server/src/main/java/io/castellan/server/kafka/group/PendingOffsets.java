@@ -11,24 +11,27 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 
 /**
- * The offsets that open transactions have committed: any moment they may count. Owned by its
- * shard's lane.
+ * The offsets committed by open transactions, which take effect when the transaction commits. Owned
+ * by its shard's lane.
  */
 final class PendingOffsets {
   private PendingRecords records = PendingRecords.NONE;
 
-  /** The log is read; its open transactions are followed from now on. */
+  /** Starts tracking the log's open transactions, once the log is loaded. */
   void follow(PendingRecords open) {
     records = open;
   }
 
-  /** Whether there is one of a group for a partition. */
+  /** Returns whether the group has a pending offset for the partition. */
   boolean contain(String groupId, TopicPartition partition) {
     return !records.keys().isEmpty()
         && records.keys().contains(Bytes.wrap(OffsetRecords.key(groupId, partition)));
   }
 
-  /** Those that are chosen, by group. Looks at all of them. */
+  /**
+   * Returns the partitions with pending offsets that match the filter, by group id. Scans all
+   * pending offsets.
+   */
   Map<String, List<TopicPartition>> find(BiPredicate<String, TopicPartition> chosen) {
     Map<String, List<TopicPartition>> found = new HashMap<>();
     for (Bytes key : records.keys()) {

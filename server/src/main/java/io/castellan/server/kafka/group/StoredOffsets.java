@@ -13,16 +13,17 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets that a log tells of, by group. There may be millions, and clients wait for the last
- * of them while this code runs for the first time. So the form that brokers have written since 2.1
- * is read by hand, every other by its codec, which takes millions of records to become fast; and
- * what a record shares with others, its names and its partition, is kept once. Used by one thread.
+ * Replays offset commit records into maps by group. There may be millions of records, and clients
+ * wait for the load while this code is not yet JIT-compiled. The format that brokers have written
+ * since 2.1 therefore has a hand-written fast path; other versions use the codec, which needs
+ * millions of records to warm up. Strings and partitions shared between records are deduplicated.
+ * Not thread-safe.
  */
 final class StoredOffsets {
-  /** Longer text is left to the codec, which looks whether it is UTF-8 at all. */
+  /** Longer strings are left to the codec, which validates their UTF-8 encoding. */
   private static final int MAX_PLAIN_TEXT_BYTES = 4096;
 
-  /** The version of a value that is read by hand. */
+  /** The value version that the fast path parses. */
   private static final short PLAIN_VERSION = 3;
 
   private final Map<String, Map<TopicPartition, CommittedOffset>> byGroup = new HashMap<>();
@@ -31,12 +32,15 @@ final class StoredOffsets {
   private final RepeatedText topics = new RepeatedText();
   private final RepeatedText notes = new RepeatedText();
 
-  /** Text that is mostly the same as the last time. */
+  /** Reads strings, reusing the previous instance when the bytes are the same. */
   private static final class RepeatedText {
     private byte[] bytes = {};
     private String text = "";
 
-    /** Reads text behind its int16 length; null, at any position, if that is for the codec. */
+    /**
+     * Reads a string with an int16 length prefix. Returns null, leaving the position undefined, if
+     * the codec must parse it instead.
+     */
     @Nullable String read(ByteBuffer in) {
       int size = in.remaining() < Short.BYTES ? -1 : in.getShort();
       if (size < 0 || size > Math.min(in.remaining(), MAX_PLAIN_TEXT_BYTES)) {
@@ -53,10 +57,10 @@ final class StoredOffsets {
   }
 
   /**
-   * A record about an offset.
+   * Replays one offset commit record.
    *
-   * @param version of the key, which was read already
-   * @param value null when the offset is gone
+   * @param version the key version, already consumed from the key
+   * @param value null for a tombstone
    */
   void replay(short version, ByteBuffer key, @Nullable ByteBuffer value) {
     int start = key.position();
@@ -98,7 +102,10 @@ final class StoredOffsets {
     return OffsetRecords.readOffset(Unpooled.wrappedBuffer(value.position(start)));
   }
 
-  /** Gives all of them away, and forgets them: the maps belong to the taker. */
+  /**
+   * Passes all replayed offsets to the sink, which takes ownership of the maps, and resets this
+   * replayer.
+   */
   void giveTo(BiConsumer<String, Map<TopicPartition, CommittedOffset>> taker) {
     byGroup.forEach(
         (group, offsets) -> {

@@ -6,22 +6,22 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Offsets of consumers of 0.8, which are kept in ZooKeeper. Any thread may call; callbacks run on a
- * lane and must not block.
+ * Offset storage in ZooKeeper, used by Kafka 0.8 consumers. Thread-safe; callbacks run on a lane
+ * and must not block.
  */
 public interface ZooKeeperOffsets {
 
   /**
-   * Keep how far a group got.
+   * Commits a group's offset for a partition.
    *
-   * @param done told {@code NONE} once ZooKeeper has it, or why not
+   * @param done receives {@code NONE} once ZooKeeper has stored the offset, or the error
    */
   void commit(String group, TopicPartition partition, long offset, Consumer<ErrorCode> done);
 
   /**
-   * Find out how far a group got.
+   * Fetches a group's committed offset for a partition.
    *
-   * @param done told {@code NONE} and the offset, -1 if there is none, or why it is not known
+   * @param done receives {@code NONE} and the offset (-1 if there is none), or the error
    */
   void fetch(String group, TopicPartition partition, BiConsumer<ErrorCode, Long> done);
 }

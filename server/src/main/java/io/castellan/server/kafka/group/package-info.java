@@ -1,19 +1,19 @@
 /**
- * The group coordinator's rules, as state machines: a request and the time come in, answers, timers
- * and records to store come out. Nothing here knows a clock, a thread, a socket or a file; the
- * shard runtime feeds it on the lane of the group's {@code __consumer_offsets} partition and
- * carries out what it returns.
+ * The group coordinator, written as state machines: a request and the current time go in;
+ * responses, timer deadlines and records to append come out. This package uses no clock, thread,
+ * socket or file. The shard runtime calls it on the lane of the group's {@code __consumer_offsets}
+ * partition and applies the effects it returns.
  *
- * <p>A {@link io.castellan.server.kafka.group.GroupShard} keeps the offsets of all groups, and the
- * groups themselves: each kind is a package of its own, and all stand on {@code base}.
+ * <p>A {@link io.castellan.server.kafka.group.GroupShard} holds the groups and their committed
+ * offsets. Each group type has its own subpackage, built on {@code base}.
  *
- * <p>What a request costs. A heartbeat of a member that has what it shall have is a few lookups by
- * name, however many members or partitions there are, and writes nothing; so is a commit, but for
- * its record. A classic join looks at counts, not at the other members; the end of a classic
- * rebalance looks at every member once. Where the coordinator assigns, what changes a group costs
- * one assignment, which looks at every member and partition, for all who come while the log is
- * written, and at most one in as many milliseconds as there are members, up to {@code
- * group.consumer.assignment.interval.ms}.
+ * <p>Request costs: a heartbeat from a reconciled member takes a few map lookups, regardless of the
+ * number of members or partitions, and writes nothing. An offset commit costs the same plus its
+ * record. A classic JoinGroup checks counters instead of iterating over the members; completing a
+ * classic rebalance visits each member once. With server-side assignment, all changes that arrive
+ * during one log write share one assignor run, which visits every member and partition. Runs are
+ * separated by {@code group.consumer.assignment.interval.ms} or, if that is not set, by one
+ * millisecond per member, up to a second.
  */
 @NullMarked
 package io.castellan.server.kafka.group;

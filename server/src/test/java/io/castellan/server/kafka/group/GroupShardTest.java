@@ -37,7 +37,7 @@ class GroupShardTest {
   private static final GroupSettings SETTINGS =
       new GroupSettings(10, 60_000, 0, 5, 8, RETENTION_MS);
 
-  /** Version 1 of the consumers' subscription: topic t, empty user data, nothing owned. */
+  /** A version 1 consumer subscription: topic t, empty user data, no owned partitions. */
   private static final Bytes SUBSCRIBED_TO_T =
       Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0, 0, 0, 0, 0});
 
@@ -48,7 +48,7 @@ class GroupShardTest {
   private ErrorCode appendResult = ErrorCode.NONE;
   private final List<CoordinatorRecord> log = new ArrayList<>();
 
-  /** What open transactions have written. */
+  /** The keys written by open transactions. */
   private final Set<Bytes> pending = new HashSet<>();
 
   private GroupShard shard = loaded();
@@ -150,7 +150,7 @@ class GroupShardTest {
   }
 
   @Test
-  void offsetsOfATransactionCountOnceItsMarkerIsThere() {
+  void transactionalOffsetsTakeEffectOnCommitMarker() {
     commit("g", -1, 5, "");
     CoordinatorRecord commit = log.remove(0);
     shard = loaded();
@@ -162,7 +162,7 @@ class GroupShardTest {
   }
 
   @Test
-  void takesCommitsOfGroupsWithoutMembers() {
+  void acceptsCommitsForGroupsWithoutMembers() {
     assertEquals(List.of(ErrorCode.NONE), commit("g", -1, 42, "note"));
     CommittedOffset committed = shard.offset("g", T0);
     assertNotNull(committed);
@@ -171,20 +171,20 @@ class GroupShardTest {
   }
 
   @Test
-  void showsNoOffsetThatIsNotInTheLog() {
+  void doesNotExposeOffsetWhenAppendFails() {
     appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
     assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), commit("g", -1, 42, ""));
     assertNull(shard.offset("g", T0));
   }
 
   @Test
-  void refusesNotesThatAreTooLong() {
+  void rejectsOversizedOffsetMetadata() {
     assertEquals(List.of(ErrorCode.OFFSET_METADATA_TOO_LARGE), commit("g", -1, 1, "123456789"));
     assertTrue(log.isEmpty());
   }
 
   @Test
-  void hasTheSameGroupsAndOffsetsAfterAReload() {
+  void restoresGroupsAndOffsetsAfterReload() {
     commit("simple", -1, 7, "note");
     JoinResult joined = join("g");
     assertEquals(ErrorCode.NONE, sync("g", joined).error());
@@ -202,14 +202,14 @@ class GroupShardTest {
   }
 
   @Test
-  void forgetsOffsetsPastTheirRetentionAndBuriesTheGroup() {
+  void expiresOffsetsAndThenDeletesEmptyGroup() {
     commit("g", -1, 7, "");
     pass(RETENTION_MS - 1);
     assertNotNull(shard.offset("g", T0));
     pass(CHECK_MS + 1);
     assertNull(shard.offset("g", T0));
     assertNull(shard.group("g"));
-    assertTrue(loaded().groups().isEmpty(), "tombstones hold after a reload");
+    assertTrue(loaded().groups().isEmpty(), "the group stays deleted after a reload");
   }
 
   @Test
@@ -224,8 +224,11 @@ class GroupShardTest {
       assertEquals(
           List.of(
               "Deleted a group and its offsets on a DeleteGroups request group=deleted offsets=1",
-              "Deleted committed offsets on an OffsetDelete request group=emptied offsets=1 topics=[t]",
-              "Deleted expired offsets; consumers of these partitions will start at auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer group=idle offsets=1 retentionMs="
+              "Deleted committed offsets on an OffsetDelete request group=emptied offsets=1"
+                  + " topics=[t]",
+              "Deleted expired offsets; consumers of these partitions will start at"
+                  + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
+                  + " group=idle offsets=1 retentionMs="
                   + RETENTION_MS
                   + " topics=[t]"),
           log.lines());
@@ -233,7 +236,7 @@ class GroupShardTest {
   }
 
   @Test
-  void keepsOffsetsOfTopicsThatMembersRead() {
+  void expiresOnlyOffsetsOfUnsubscribedTopics() {
     JoinResult joined = join("g");
     sync("g", joined);
     AtomicReference<List<ErrorCode>> answer = new AtomicReference<>();
@@ -261,7 +264,7 @@ class GroupShardTest {
   }
 
   @Test
-  void expiresMembersByItsOwnAlarm() {
+  void expiresMembersWhenShardTimerFires() {
     JoinResult joined = join("g");
     sync("g", joined);
     pass(101);
@@ -271,7 +274,7 @@ class GroupShardTest {
   }
 
   @Test
-  void sendsWhoWaitsAwayWhenThePartitionMoves() {
+  void failsWaitingJoinsWithNotCoordinatorOnUnload() {
     sync("g", join("g"));
     AtomicReference<JoinResult> waiting = new AtomicReference<>();
     Effects out = new Effects();
@@ -306,7 +309,7 @@ class GroupShardTest {
   }
 
   @Test
-  void keepsNoGroupWhoseFirstMemberIsRefused() {
+  void doesNotCreateGroupWhenFirstMemberIsRejected() {
     AtomicReference<JoinResult> answer = new AtomicReference<>();
     Effects out = new Effects();
     int tooShortMs = 1;
@@ -334,7 +337,7 @@ class GroupShardTest {
   }
 
   @Test
-  void aDeletedGroupIsGoneAfterAReload() {
+  void deletedGroupStaysDeletedAfterReload() {
     join("read");
     commit("g", -1, 7, "");
     assertEquals(ErrorCode.NON_EMPTY_GROUP, delete("read"));
@@ -349,7 +352,7 @@ class GroupShardTest {
   }
 
   @Test
-  void aGroupWithoutMembersGoesWithItsLastOffset() {
+  void deletesEmptyGroupWithItsLastOffset() {
     TopicPartition other = new TopicPartition("t", 1);
     commit("g", -1, 42, "");
     assertEquals(ErrorCode.NONE, deleteOffset("g", T0));
@@ -371,7 +374,7 @@ class GroupShardTest {
   }
 
   @Test
-  void aGroupWhoseDeletionIsNotInTheLogStays() {
+  void keepsGroupWhenTombstoneAppendFails() {
     commit("g", -1, 7, "");
     appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, delete("g"));
@@ -379,7 +382,7 @@ class GroupShardTest {
   }
 
   @Test
-  void aCommitThatFollowsADeletionIntoTheLogIsNotLost() {
+  void keepsOffsetCommittedAfterGroupDeletion() {
     commit("g", -1, 7, "");
     AtomicReference<ErrorCode> deleted = new AtomicReference<>();
     Effects deletion = new Effects();
@@ -408,7 +411,7 @@ class GroupShardTest {
   }
 
   @Test
-  void aCommitThatADeletionFollowsIntoTheLogIsGone() {
+  void deletesOffsetCommittedJustBeforeDeletion() {
     commit("g", -1, 7, "");
     for (boolean byTopic : new boolean[] {false, true}) {
       Effects earlier = beginCommit(8);
@@ -429,7 +432,7 @@ class GroupShardTest {
   }
 
   @Test
-  void whatAnOpenTransactionCommittedGoesWithItsGroupAndItsTopic() {
+  void groupAndTopicDeletionTombstonePendingTransactionalOffsets() {
     TopicPartition other = new TopicPartition("other", 0);
     commit("g", -1, 7, "");
     pending.add(Bytes.wrap(OffsetRecords.key("g", other)));
@@ -454,7 +457,7 @@ class GroupShardTest {
   }
 
   @Test
-  void anOffsetThatATransactionRenewsDoesNotExpire() {
+  void offsetWithPendingTransactionalCommitDoesNotExpire() {
     commit("g", -1, 7, "");
     pending.add(Bytes.wrap(OffsetRecords.key("g", T0)));
     pass(RETENTION_MS + CHECK_MS);
@@ -465,7 +468,7 @@ class GroupShardTest {
   }
 
   @Test
-  void anOffsetDoesNotExpireWhileItsNextCommitWaitsForReplicas() {
+  void offsetWithInFlightCommitDoesNotExpire() {
     commit("g", -1, 7, "");
     nowMs += RETENTION_MS + CHECK_MS;
     Effects commit = beginCommit(8);
@@ -478,7 +481,10 @@ class GroupShardTest {
     assertNull(shard.group("g"));
   }
 
-  /** A commit of group g that is not in the log until it is carried out. */
+  /**
+   * Starts an offset commit for group g. It reaches the log only when the returned effects are
+   * applied.
+   */
   private Effects beginCommit(long offset) {
     Effects out = new Effects();
     shard.commit(

@@ -18,7 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two shards share a budget of 100,000 bytes, of which a member of the first holds 60,000. */
+/**
+ * Two shards share a budget of 100,000 bytes, and a member of the first shard holds 60,000 of them.
+ */
 class MemberMetadataBudgetTest {
   private static final GroupSettings SETTINGS = new GroupSettings(10, 60_000, 0, 5, 8, 60_000);
   private static final int SESSION_MS = 100;
@@ -76,7 +78,7 @@ class MemberMetadataBudgetTest {
   }
 
   @Test
-  void aFullBudgetAdmitsSmallJoinsAndRejoinsThatDoNotGrow() {
+  void fullBudgetAdmitsSmallJoinsAndRejoinsThatDoNotGrow() {
     assertEquals(ErrorCode.NONE, join(first, "a", holder, 99_990).error());
     assertEquals(ErrorCode.NONE, joinSecond(16_000));
     assertEquals(ErrorCode.NONE, join(first, "a", holder, 99_990).error());
@@ -84,7 +86,7 @@ class MemberMetadataBudgetTest {
   }
 
   @Test
-  void aRejoinWithLessMetadataFreesTheBudget() {
+  void rejoinWithSmallerMetadataFreesBudget() {
     assertEquals(ErrorCode.NONE, join(first, "a", holder, 10).error());
     assertEquals(ErrorCode.NONE, joinSecond(60_000));
   }
@@ -96,7 +98,7 @@ class MemberMetadataBudgetTest {
   }
 
   @Test
-  void anExpiredSessionFreesTheBudget() {
+  void sessionExpirationFreesBudget() {
     first.onTime(SESSION_MS + 1, new Effects());
     assertEquals(ErrorCode.NONE, joinSecond(60_000));
   }

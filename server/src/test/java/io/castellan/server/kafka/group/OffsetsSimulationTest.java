@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Offsets under seeds: committed in transactions and without, to the same partitions, deleted with
- * their groups, their topics or alone, while coordinators are replaced, appends fail and the log is
- * compacted.
+ * Randomized simulation of transactional and plain offset commits to the same partitions. Groups,
+ * topics and single offsets are deleted while the coordinator fails over, appends fail and the log
+ * is compacted.
  */
 class OffsetsSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
@@ -37,7 +37,7 @@ class OffsetsSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void theCoordinatorSaysWhatItsLogSaysCompactedOrNot(long seed) {
+  void coordinatorOffsetsMatchLogBeforeAndAfterCompaction(long seed) {
     Random random = new Random(seed);
     for (int step = 1; step <= STEPS; step++) {
       step(random, step);

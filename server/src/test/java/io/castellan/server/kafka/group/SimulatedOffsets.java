@@ -20,14 +20,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinator of one partition of {@code __consumer_offsets} on its real runtime, beside a log
- * in memory: groups without members, and their offsets.
+ * The coordinator of one {@code __consumer_offsets} partition, running on the real shard runtime
+ * over an in-memory log. Holds only empty groups and their offsets.
  */
 public final class SimulatedOffsets {
   private static final GroupSettings SETTINGS =
       new GroupSettings(10, 60_000, 0, 100, 100, 1_000_000_000);
 
-  /** What is written, and acknowledged when the test says so. */
+  /** The in-memory log. Appends are acknowledged only when the test requests it. */
   public final CompactedLog log = new CompactedLog();
 
   private final LaneGroup lanes =
@@ -50,7 +50,7 @@ public final class SimulatedOffsets {
           Compression.NONE);
   private int epoch;
 
-  /** Loaded from an empty log. */
+  /** Creates a coordinator loaded from an empty log. */
   public SimulatedOffsets() {
     failOver();
   }
@@ -65,7 +65,10 @@ public final class SimulatedOffsets {
     }
   }
 
-  /** Another broker takes over; what was written is not acknowledged any more. */
+  /**
+   * Simulates a coordinator failover. The old coordinator resigns before its in-flight appends are
+   * acknowledged.
+   */
   public void failOver() {
     runtime.onResigned(0, ++epoch);
     drain();
@@ -76,7 +79,7 @@ public final class SimulatedOffsets {
     drain();
   }
 
-  /** Ask the shard. */
+  /** Runs a task on the shard. */
   public void ask(ShardRuntime.Task<GroupShard> task) {
     runtime.submit(
         0,
@@ -88,9 +91,9 @@ public final class SimulatedOffsets {
   }
 
   /**
-   * Commit an offset.
+   * Commits an offset.
    *
-   * @param producer in whose transaction; null for none
+   * @param producer the transactional producer; null for a non-transactional commit
    */
   public void commit(
       String group,
@@ -109,25 +112,25 @@ public final class SimulatedOffsets {
             shard.commit(group, request, codes -> answer.accept(codes.get(0)), nowMs, out));
   }
 
-  /** End a producer's transaction. */
+  /** Commits or aborts a producer's transaction. */
   public void end(long producerId, boolean committed) {
     log.end(producerId, committed, offset -> runtime.onMarker(0, producerId, offset, committed));
   }
 
-  /** Acknowledge what was written first. */
+  /** Acknowledges the oldest in-flight append. */
   public void acknowledge() {
     log.acknowledge();
     drain();
   }
 
-  /** What the coordinator says, by group and partition. */
+  /** Returns the running coordinator's offsets, by group and partition. */
   public Map<String, Long> living() {
     Map<String, Long> offsets = new TreeMap<>();
     ask((shard, nowMs, out) -> offsets.putAll(offsets(shard)));
     return offsets;
   }
 
-  /** What another one would say that reads the log now. */
+  /** Returns the offsets that a new coordinator would load from the log. */
   public Map<String, Long> replayed() {
     GroupShard reader = shard();
     log.load(reader);

@@ -40,9 +40,9 @@ class StoredOffsetsTest {
             42, version < 3 ? -1 : 7, metadata, 1000, version == 1 ? 2000 : -1, Uuid.ZERO));
   }
 
-  /** What is read by hand is what its codec reads, and the rest is left to that. */
+  /** The fast path must agree with the codec, and fall back to it for other versions. */
   @Test
-  void readEveryVersion() {
+  void readsEveryValueVersion() {
     for (int version = 0; version <= 4; version++) {
       for (String metadata : new String[] {"", "nöte", "long".repeat(2000)}) {
         replay(OffsetRecords.key("g", PARTITION), value(version, metadata));
@@ -60,7 +60,7 @@ class StoredOffsetsTest {
   }
 
   @Test
-  void readNamesOfAnyLengthAndFromAnyMemory() {
+  void readsLongNamesAndDirectBuffers() {
     String longName = "long".repeat(2000);
     replay(OffsetRecords.key(longName, new TopicPartition(longName, 3)), value(3, ""));
     byte[] key = OffsetRecords.key("g", PARTITION);
@@ -75,7 +75,7 @@ class StoredOffsetsTest {
   }
 
   @Test
-  void refuseWhatIsCutShort() {
+  void rejectsTruncatedRecords() {
     byte[] key = OffsetRecords.key("g", PARTITION);
     byte[] value = value(3, "note");
     for (int bytes = 2; bytes < key.length; bytes++) {
@@ -90,7 +90,7 @@ class StoredOffsetsTest {
   }
 
   @Test
-  void forgetWhatWasDeletedAndKeepNamesOnce() {
+  void appliesTombstonesAndDeduplicatesPartitions() {
     replay(OffsetRecords.key("a", PARTITION), value(3, ""));
     replay(OffsetRecords.key("b", PARTITION), value(3, ""));
     replay(OffsetRecords.key("c", PARTITION), value(3, ""));

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Says who reads what. Holds no state; the same question has the same answer. */
+/** Assigns partitions to the members of a consumer group. Stateless and deterministic. */
 public interface Assignor {
-  /** By which members ask for it. */
+  /** Returns the name by which members select this assignor. */
   String name();
 
   /**
-   * Give every partition that somebody subscribes to exactly one reader.
+   * Assigns every subscribed partition to exactly one member.
    *
-   * @param subscribers in any order
-   * @param topics all that any of them subscribes to
-   * @return for each member what it shall read
+   * @param subscribers the members, in any order
+   * @param topics all topics that any member subscribes to
+   * @return the target assignment by member id
    */
   Map<String, Set<TopicIdPartition>> assign(List<Subscriber> subscribers, Topics topics);
 }

@@ -18,10 +18,11 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deals partition numbers to readers in racks (KIP-881). Used once, by one assignment.
+ * Assigns partition numbers to members with rack awareness (KIP-881). Each instance builds one
+ * assignment.
  *
- * <p>Balance comes first: nobody has two more than another. Then nearness, and then that a reader
- * keeps what it has had. Dealt again from its own result, nothing moves.
+ * <p>Balance has the highest priority: member loads differ by at most one. Rack locality comes
+ * next, then stickiness. Running it again on its own result moves no partition.
  */
 final class RackDeal {
   private static final Comparator<Reader> BY_LOAD =
@@ -34,7 +35,7 @@ final class RackDeal {
   private final Reader[] dealt;
   private final int fairShare;
 
-  /** How many readers may still get one more than the fair share. */
+  /** The number of members that may still get one partition more than the minimum quota. */
   private int spareCount;
 
   private static final class Reader {
@@ -55,7 +56,8 @@ final class RackDeal {
     final NavigableSet<Reader> readers = new TreeSet<>(BY_LOAD);
 
     /**
-     * What is read here, by the racks it is near to: one of each kind is looked at to make room.
+     * The partitions assigned in this rack, grouped by their preferred racks. Freeing capacity
+     * tries one partition from each group.
      */
     final Map<Set<String>, Deque<Integer>> numbers = new LinkedHashMap<>();
 
@@ -65,8 +67,10 @@ final class RackDeal {
   }
 
   /**
-   * @param members at least one, in a fixed order
-   * @param near for each number the racks where it is best read
+   * Creates a builder.
+   *
+   * @param members at least one member, in a deterministic order
+   * @param near the preferred racks of each partition number
    */
   RackDeal(List<Subscriber> members, List<Set<String>> near) {
     this.near = near;
@@ -83,7 +87,10 @@ final class RackDeal {
     }
   }
 
-  /** Whether members are in several places, and one is near to some numbers but not to all. */
+  /**
+   * Returns whether members are in different racks and some member's rack is preferred for some
+   * partitions but not all.
+   */
   static boolean makesADifference(List<Subscriber> members, List<Set<String>> near) {
     Set<String> uneven = new HashSet<>();
     near.forEach(uneven::addAll);
@@ -94,15 +101,15 @@ final class RackDeal {
   }
 
   /**
-   * For each number the id of its reader.
+   * Returns the assigned member id for each partition number.
    *
-   * @param ownerIds who has had them
+   * @param ownerIds the previous owner of each partition number
    */
   List<String> deal(Map<Integer, String> ownerIds) {
     keep(
         ownerIds,
         (number, owner) -> owner.rack.name != null && near.get(number).contains(owner.rack.name));
-    // Where no room could be made, none can until something has moved.
+    // A rack in which no capacity could be freed need not be retried until a partition moves.
     Set<Rack> tried = new HashSet<>();
     for (int number = 0; number < dealt.length; number++) {
       if (dealt[number] == null && giveNear(number, tried)) {
@@ -130,7 +137,10 @@ final class RackDeal {
     }
   }
 
-  /** Whether a near reader has room for a number, or can pass one on to a rack that is as near. */
+  /**
+   * Assigns a partition to a member in a preferred rack, if necessary by moving another partition
+   * to an equally preferred rack. Returns whether it succeeded.
+   */
   private boolean giveNear(int number, Set<Rack> tried) {
     List<Rack> candidates = new ArrayList<>();
     for (String name : near.get(number)) {
@@ -155,7 +165,10 @@ final class RackDeal {
     return false;
   }
 
-  /** Who has passed a number on, and is owed another; null when nobody in the rack can. */
+  /**
+   * Moves one partition out of the rack and returns the member that lost it, which must get a
+   * replacement. Returns null if no partition can move.
+   */
   private @Nullable Reader passOneOn(Rack rack, Set<Rack> tried) {
     for (Deque<Integer> kind : rack.numbers.values()) {
       if (!kind.isEmpty()) {

@@ -15,15 +15,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives each member a run of neighbouring partitions of every topic, and the same run of topics
- * that have the same readers and the same number of partitions: what is to be joined meets in one
- * member.
+ * Gives each member a contiguous range of partitions of every topic. Topics with the same
+ * subscribers and partition count get the same ranges, so co-partitioned topics can be joined
+ * within one member.
  *
- * <p>Members stand in the order of what they have, newcomers behind: so a run is moved at its ends
- * and seldom as a whole.
+ * <p>Members are ordered by their current assignment, with new members last, so a range usually
+ * shifts at its ends instead of moving as a whole.
  *
- * <p>Where some partitions are nearer to a member than others, it gets as many and the same of
- * every such topic, but not a run: see {@link RackDeal}.
+ * <p>When rack locality matters, a member gets the same number of partitions, and the same
+ * partitions of each co-partitioned topic, but they need not be contiguous; see {@link RackDeal}.
  */
 public final class RangeAssignor implements Assignor {
   private record Place(int lowestPartition, Subscriber member) {
@@ -36,7 +36,7 @@ public final class RangeAssignor implements Assignor {
     }
   }
 
-  /** What topics have in common that are dealt as one. */
+  /** Identifies co-partitioned topics, which are assigned together. */
   private record Likeness(int partitionCount, List<String> readerIds) {}
 
   @Override
@@ -82,7 +82,7 @@ public final class RangeAssignor implements Assignor {
         .toList();
   }
 
-  /** The topics that somebody reads, by their {@link Likeness}. */
+  /** Returns the subscribed topics, grouped by {@link Likeness}. */
   private static Collection<List<Uuid>> alike(Topics topics, Map<Uuid, List<Subscriber>> readers) {
     Map<Likeness, List<Uuid>> alike = new HashMap<>();
     for (Uuid topic : topics.ids()) {
@@ -96,7 +96,10 @@ public final class RangeAssignor implements Assignor {
     return alike.values();
   }
 
-  /** Who has had each number; of the first topic, where they differ. */
+  /**
+   * Returns the current owner of each partition number. The first topic wins if the topics
+   * disagree.
+   */
   private static Map<Integer, String> ownerIds(
       List<Uuid> alike, int count, Map<TopicIdPartition, String> owners) {
     Map<Integer, String> ids = new HashMap<>();
@@ -111,7 +114,7 @@ public final class RangeAssignor implements Assignor {
     return ids;
   }
 
-  /** For each number the id of its reader. */
+  /** Returns the assigned member id for each partition number, in contiguous ranges. */
   private static List<String> runs(List<Subscriber> readers, int count) {
     List<String> dealt = new ArrayList<>(count);
     for (int i = 0; dealt.size() < count; i++) {

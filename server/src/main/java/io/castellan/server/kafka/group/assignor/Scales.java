@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has how much while partitions are being dealt out, so that the reader with the least is found
- * at once. Members with the same subscription are weighed together. Used by one assignment.
+ * Tracks the number of partitions per member during one assignment, so that the least loaded member
+ * is found quickly. Members with the same subscription share one sorted set.
  */
 final class Scales {
   private static final Comparator<Reader> BY_LOAD =
@@ -25,7 +25,7 @@ final class Scales {
   private final Map<Uuid, List<Crowd>> crowds = new HashMap<>();
   private final int crowdCount;
 
-  /** A member and what it gets. */
+  /** A member and the partitions assigned to it so far. */
   static final class Reader {
     private final Subscriber member;
     private final int place;
@@ -51,7 +51,7 @@ final class Scales {
     }
   }
 
-  /** Those who read the same topics. */
+  /** The members that have the same subscription. */
   private static final class Crowd {
     private final TreeSet<Reader> all = new TreeSet<>(BY_LOAD);
     private final Map<String, TreeSet<Reader>> byRack = new HashMap<>();
@@ -102,7 +102,7 @@ final class Scales {
     return readers.size();
   }
 
-  /** Whether all read the same topics. */
+  /** Returns whether all members subscribe to the same topics. */
   boolean areAlike() {
     return crowdCount == 1;
   }
@@ -123,7 +123,7 @@ final class Scales {
     reader.crowd.add(reader);
   }
 
-  /** Who has the least of those who read a topic; null when nobody reads it. */
+  /** Returns the least loaded subscriber of a topic, or null if it has no subscribers. */
   @Nullable Reader lightest(Uuid topic) {
     Reader lightest = null;
     for (Crowd crowd : crowds.getOrDefault(topic, List.of())) {
@@ -132,7 +132,7 @@ final class Scales {
     return lightest;
   }
 
-  /** Who has the least of those who read a topic and run in one of some racks; null for none. */
+  /** Returns the least loaded subscriber of a topic in one of the given racks, or null. */
   @Nullable Reader lightest(Uuid topic, Set<String> racks) {
     Reader lightest = null;
     for (String rack : racks) {
@@ -156,7 +156,9 @@ final class Scales {
     return readers.stream().mapToInt(Reader::load).min().orElse(0);
   }
 
-  /** As they are now; what is moved meanwhile does not change the order. */
+  /**
+   * Returns a snapshot of the members in descending order of load. Later moves do not reorder it.
+   */
   List<Reader> heaviestFirst() {
     List<Reader> ordered = new ArrayList<>(readers);
     ordered.sort(BY_LOAD.reversed());

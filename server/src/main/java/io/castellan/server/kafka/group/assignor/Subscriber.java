@@ -6,13 +6,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member that partitions are assigned to.
+ * A member as input to an assignor.
  *
- * @param memberId its id
- * @param instanceId set for a static member, whose place outlives its id
- * @param rack where it runs; null unknown
- * @param topics what it reads
- * @param has what it was given last; it keeps as much of that as is fair
+ * @param instanceId the group instance id of a static member; otherwise null
+ * @param rack the member's rack; null if unknown
+ * @param topics the subscribed topics
+ * @param has the previous target assignment, which the member keeps as far as balance allows
  */
 public record Subscriber(
     String memberId,
@@ -21,7 +20,9 @@ public record Subscriber(
     Set<Uuid> topics,
     Set<TopicIdPartition> has) {
 
-  /** By what members are put in order: the same whatever ids a restart gives. */
+  /**
+   * Returns the key by which members are ordered. For a static member it is stable across restarts.
+   */
   String rank() {
     return instanceId == null ? memberId : instanceId;
   }

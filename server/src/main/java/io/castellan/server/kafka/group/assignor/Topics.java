@@ -9,37 +9,39 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The topics that partitions are assigned of. Immutable. */
+/** The partition counts and replica racks of the topics to assign. Immutable. */
 public final class Topics {
   private final Map<Uuid, List<Set<String>>> racks;
 
   /**
-   * @param racks for each topic and each of its partitions, the racks that have a replica; none if
-   *     they are not known
+   * Creates the metadata.
+   *
+   * @param racks for each partition of each topic, the racks that host a replica; empty if unknown
    */
   public Topics(Map<Uuid, List<Set<String>>> racks) {
     this.racks = new TreeMap<>(racks);
   }
 
-  /** Their ids, in a fixed order. */
+  /** Returns the topic ids in a deterministic order. */
   Collection<Uuid> ids() {
     return racks.keySet();
   }
 
-  /** How many partitions a topic has; 0 if it is not known. */
+  /** Returns a topic's partition count; 0 for an unknown topic. */
   int partitionCount(Uuid topic) {
     return racks.getOrDefault(topic, List.of()).size();
   }
 
-  /** Which racks have a replica of a partition. */
+  /** Returns the racks that host a replica of the partition. */
   Set<String> racks(Uuid topic, int partition) {
     return racks.getOrDefault(topic, List.of()).get(partition);
   }
 
   /**
-   * For each partition number the racks that have it of the most topics, in a fixed order.
+   * Returns, for each partition number, the racks that host it for the most topics, in a
+   * deterministic order.
    *
-   * @param alike topics with as many partitions each
+   * @param alike topics with equal partition counts
    */
   List<Set<String>> nearestRacks(List<Uuid> alike) {
     List<Set<String>> nearest = new ArrayList<>();

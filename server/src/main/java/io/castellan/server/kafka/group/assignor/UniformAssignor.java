@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives everyone as many partitions as the others as far as subscriptions allow, and moves as few
- * as that takes. A partition that must go somewhere goes to a reader in a rack that has a replica,
- * if that costs no balance.
+ * Balances partitions across members as evenly as their subscriptions allow, moving as few as
+ * possible. A partition that needs a new owner goes to a member in a rack with a replica, if that
+ * does not hurt balance.
  *
- * <p>For p partitions and m members that all read the same it takes p log m steps; every further
- * set of topics that is subscribed to adds a look for each partition.
+ * <p>For p partitions and m members with the same subscription it runs in O(p log m). Each
+ * additional distinct subscription adds one lookup per partition.
  */
 public final class UniformAssignor implements Assignor {
   @Override
@@ -30,10 +30,10 @@ public final class UniformAssignor implements Assignor {
     List<TopicIdPartition> free = keepWhatStands(scales, topics);
     int fairShare = scales.areAlike() ? partitionCount(topics) / Math.max(scales.count(), 1) : 0;
     free.forEach(partition -> give(partition, scales, topics, fairShare));
-    // First nobody gives more than what is above the average, or it would have to be given back.
+    // The first pass moves only partitions above the average load, so none has to be moved back.
     level(scales, topics, partitionCount(topics) / Math.max(scales.count(), 1) + 1);
     while (level(scales, topics, 0)) {
-      // Each move makes the loads more alike, so there is a last one.
+      // Each move reduces the imbalance, so the loop terminates.
     }
     return scales.result();
   }
@@ -42,7 +42,10 @@ public final class UniformAssignor implements Assignor {
     return topics.ids().stream().mapToInt(topics::partitionCount).sum();
   }
 
-  /** Returns the partitions without a reader; those that fewest can read come first. */
+  /**
+   * Keeps the current assignments that are still valid and returns the unassigned partitions, those
+   * with the fewest subscribers first.
+   */
   private static List<TopicIdPartition> keepWhatStands(Scales scales, Topics topics) {
     Set<TopicIdPartition> taken = new HashSet<>();
     for (Scales.Reader reader : scales.readers()) {
@@ -75,7 +78,7 @@ public final class UniformAssignor implements Assignor {
       TopicIdPartition partition, Scales scales, Topics topics, int fairShare) {
     Scales.Reader lightest = scales.lightest(partition.topicId());
     if (lightest == null) {
-      return; // nobody reads the topic any more
+      return; // the topic has no subscribers any more
     }
     Scales.Reader near =
         scales.lightest(
@@ -85,10 +88,10 @@ public final class UniformAssignor implements Assignor {
   }
 
   /**
-   * Move partitions from who has more to who has at least two less.
+   * Moves partitions to members that have at least two fewer than the current owner.
    *
-   * @param atLeast what everybody keeps
-   * @return whether there were any
+   * @param atLeast the load below which no member is reduced
+   * @return whether any partition moved
    */
   private static boolean level(Scales scales, Topics topics, int atLeast) {
     boolean moved = false;

@@ -1,8 +1,8 @@
 /**
- * Who reads which partition: the coordinator's own assignors (KIP-848). Pure functions.
+ * Server-side partition assignors for consumer groups (KIP-848). They are pure functions.
  *
- * <p>Both are ours; what they promise is what stock's of the same name promise, not that they give
- * the same partition to the same member.
+ * <p>Both give the same guarantees as the Apache Kafka assignors of the same name, but do not
+ * necessarily produce the same assignment.
  */
 @NullMarked
 package io.castellan.server.kafka.group.assignor;

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.group.base;
 import io.castellan.kafka.protocol.ErrorCode;
 
 /**
- * What a failed append to {@code __consumer_offsets} means to a group's client, who knows no
- * partitions.
+ * Maps errors from appends to {@code __consumer_offsets} to the coordinator errors that group
+ * clients understand.
  */
 public final class AppendErrors {
   private AppendErrors() {}
 
-  /** What a commit of offsets is told. */
+  /** Returns the error for an offset commit. */
   public static ErrorCode ofCommit(ErrorCode append) {
     return switch (append) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
@@ -19,7 +19,7 @@ public final class AppendErrors {
     };
   }
 
-  /** What a member of a classic group is told. */
+  /** Returns the error for a member of a classic group. */
   public static ErrorCode ofGroup(ErrorCode append) {
     return switch (append) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
@@ -29,7 +29,10 @@ public final class AppendErrors {
     };
   }
 
-  /** What a member of a group is told whose coordinator assigns: it repeats what it said. */
+  /**
+   * Returns the error for a member of a consumer, share or streams group. After a timeout the
+   * member retries its request.
+   */
   public static ErrorCode ofModernGroup(ErrorCode append) {
     return switch (append) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->

@@ -3,12 +3,12 @@ package io.castellan.server.kafka.group.base;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
 
-/** Decides for each partition whether its offset may be committed. */
+/** Validates an offset commit for each partition. */
 public interface CommitCheck {
-  /** {@code NONE} if it may. */
+  /** Returns {@code NONE} if the partition's offset may be committed, or the error. */
   ErrorCode of(TopicPartition partition);
 
-  /** The same for all partitions. */
+  /** Returns a validator with the same result for all partitions. */
   static CommitCheck all(ErrorCode error) {
     return partition -> error;
   }

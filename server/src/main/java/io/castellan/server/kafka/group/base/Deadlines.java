@@ -6,43 +6,43 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Until when members are given time. Moving a deadline costs nothing, as every heartbeat does: the
- * next alarm is for the earliest that there ever was, and only then all are looked at. Owned by its
- * group.
+ * Deadlines by member id. Extending a deadline, which every heartbeat does, is O(1): the timer
+ * stays at the earliest deadline set so far, and all members are scanned only when it fires. Owned
+ * by its group.
  */
 public final class Deadlines {
   private final Map<String, Long> byMember = new HashMap<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
-  /** Give a member time. */
+  /** Sets a member's deadline. */
   public void set(String memberId, long untilMs) {
     byMember.put(memberId, untilMs);
     wakeAtMs = Math.min(wakeAtMs, untilMs);
   }
 
-  /** Give a member time, unless it has some. */
+  /** Sets a member's deadline unless it already has one. */
   public void setIfNone(String memberId, long untilMs) {
     if (!byMember.containsKey(memberId)) {
       set(memberId, untilMs);
     }
   }
 
-  /** Whether a member has time. */
+  /** Returns whether the member has a deadline. */
   public boolean has(String memberId) {
     return byMember.containsKey(memberId);
   }
 
-  /** Forget a member. */
+  /** Cancels a member's deadline. */
   public void clear(String memberId) {
     byMember.remove(memberId);
   }
 
-  /** Never later than the first deadline. */
+  /** Returns a time no later than the earliest deadline. */
   public long wakeAtMs() {
     return wakeAtMs;
   }
 
-  /** Those whose time is over, which are forgotten; in a fixed order. */
+  /** Removes and returns the members whose deadline has passed, sorted by id. */
   public List<String> takeDue(long nowMs) {
     if (nowMs < wakeAtMs) {
       return List.of();

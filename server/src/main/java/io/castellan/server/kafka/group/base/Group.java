@@ -9,72 +9,81 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of any kind, as the shard that keeps its offsets sees it: who may commit, how long
- * offsets are kept, what is due. What members ask of it is the business of each kind. Owned by its
- * shard's lane.
+ * A group of any type, as seen by its shard: offset commit validation, offset retention and timers.
+ * Member requests are specific to each group type. Owned by its shard's lane.
  */
 public interface Group {
 
-  /** From when on the retention of offsets counts. */
+  /** Determines when the retention period of a committed offset starts. */
   interface Retention {
-    /**
-     * @param commitTimeMs when the offset was committed
-     * @return -1 while the topic is in use
-     */
+    /** Returns the start of the retention period, or -1 while the topic is in use. */
     long sinceMs(String topic, long commitTimeMs);
   }
 
-  /** Its name. */
+  /** Returns the group id. */
   String id();
 
-  /** Which protocol its members speak. */
+  /** Returns the group type. */
   GroupKind kind();
 
-  /** "consumer" for consumers; empty for a group that only holds offsets. */
+  /**
+   * Returns the protocol type: "consumer" for consumers, or empty for a group that only stores
+   * offsets.
+   */
   String protocolType();
 
-  /** Where it stands, as clients know it: "Stable". */
+  /** Returns the group state as reported to clients, such as "Stable". */
   String stateText();
 
-  /** Whether it has no members. */
+  /** Returns whether the group has no members. */
   boolean isEmpty();
 
-  /** Whether somebody who is no member yet was told to come back. */
+  /** Returns whether a client is in the process of becoming a member. */
   boolean expectsMembers();
 
-  /** The topics that its members read; null when that cannot be told. */
+  /** Returns the topics that the members subscribe to, or null if they cannot be determined. */
   @Nullable Set<String> subscribedTopics();
 
-  /** How long its offsets are kept. */
+  /** Returns the retention rule for the group's offsets. */
   Retention retention();
 
-  /** Whether offsets may be committed in a member's name; one who may is also heard of. */
+  /**
+   * Validates an offset commit. In a classic group, a valid non-transactional commit also renews
+   * the member's session.
+   */
   CommitCheck checkCommit(Committer by, long nowMs);
 
-  /** Whether offsets may be read in a member's name. */
+  /** Validates the member id and epoch of an offset fetch. */
   ErrorCode checkFetch(@Nullable String memberId, int memberEpoch);
 
   /**
-   * It is about to be deleted: let go of what others keep in its name.
+   * Releases any state that other components hold for this group, before the group is deleted.
    *
-   * @param then told {@code NONE} when there is nothing left, or why the group must stay
+   * @param then receives {@code NONE} once all state is released, or the error that prevents
+   *     deletion
    */
   default void release(Effects.Committed then, long nowMs, Effects out) {
     then.onCommitted(ErrorCode.NONE, nowMs, out);
   }
 
-  /** Topics were deleted. Their offsets are not its business. */
+  /** Called when topics are deleted. The shard deletes their committed offsets separately. */
   default void onTopicsGone(Set<Uuid> topics, long nowMs, Effects out) {}
 
-  /** What takes the group out of the log; empty when it is not in it. */
+  /** Returns the tombstones that delete the group from the log; empty if it was never written. */
   List<CoordinatorRecord> tombstones();
 
-  /** When {@link #onTime} wants to be called: never later than the first thing due. */
+  /**
+   * Returns the time at which {@link #onTime} must next be called, no later than the earliest
+   * deadline.
+   */
   long wakeAtMs();
 
-  /** Time passed. */
+  /** Processes the deadlines that have passed. */
   void onTime(long nowMs, Effects out);
 
-  /** Gone, or coordinated by another broker now: whoever waits here is sent away. */
+  /**
+   * Fails all waiting requests with the error, because the group was deleted or has moved to
+   * another coordinator.
+   */
   void abandon(ErrorCode error, long nowMs, Effects out);
 }

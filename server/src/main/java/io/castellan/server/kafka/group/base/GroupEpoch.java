@@ -3,11 +3,11 @@ package io.castellan.server.kafka.group.base;
 /**
  * The epoch of a group.
  *
- * @param epoch grows with each change of members, subscriptions or topics
- * @param topicsHash of all topics that are subscribed to, as they were then
+ * @param epoch incremented on each change of members, subscriptions or topic metadata
+ * @param topicsHash the metadata hash of all subscribed topics at that epoch
  */
 public record GroupEpoch(int epoch, long topicsHash) {
-  /** After a change. */
+  /** Returns the next group epoch, with the new metadata hash. */
   public GroupEpoch next(long newHash) {
     return new GroupEpoch(epoch + 1, newHash);
   }

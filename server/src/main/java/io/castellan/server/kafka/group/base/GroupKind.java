@@ -2,15 +2,23 @@ package io.castellan.server.kafka.group.base;
 
 import org.jspecify.annotations.Nullable;
 
-/** Which protocol the members of a group speak; the text is what ListGroups shows. */
+/**
+ * The group type, which determines the rebalance protocol. The text is the type that ListGroups
+ * reports.
+ */
 public enum GroupKind {
-  /** JoinGroup and SyncGroup: a member assigns. */
+  /**
+   * A classic group: uses JoinGroup and SyncGroup, and the group leader computes the assignment.
+   */
   CLASSIC("classic"),
-  /** ConsumerGroupHeartbeat: the coordinator assigns (KIP-848). */
+  /**
+   * A consumer group: uses ConsumerGroupHeartbeat, and the coordinator computes the assignment
+   * (KIP-848).
+   */
   CONSUMER("consumer"),
-  /** ShareGroupHeartbeat: partitions are shared (KIP-932). */
+  /** A share group: uses ShareGroupHeartbeat, and members share partitions (KIP-932). */
   SHARE("share"),
-  /** StreamsGroupHeartbeat: the coordinator assigns tasks (KIP-1071). */
+  /** A streams group: uses StreamsGroupHeartbeat, and the coordinator assigns tasks (KIP-1071). */
   STREAMS("streams");
 
   private final String text;
@@ -19,11 +27,7 @@ public enum GroupKind {
     this.text = text;
   }
 
-  /**
-   * Whose records have a key of this version.
-   *
-   * @return null for one that no kind of group has
-   */
+  /** Returns the group type that owns records with this key version, or null if there is none. */
   public static @Nullable GroupKind ofKey(short keyVersion) {
     return switch (keyVersion) {
       case 2 -> CLASSIC;
@@ -34,7 +38,7 @@ public enum GroupKind {
     };
   }
 
-  /** As clients know it. */
+  /** Returns the type name reported to clients. */
   public String text() {
     return text;
   }

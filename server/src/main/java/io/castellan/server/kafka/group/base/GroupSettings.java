@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.group.base;
 
 /**
- * What the configuration says about groups. Times in milliseconds, sizes in bytes.
+ * The broker configs for classic groups and committed offsets.
  *
  * @param minSessionTimeoutMs {@code group.min.session.timeout.ms}
  * @param maxSessionTimeoutMs {@code group.max.session.timeout.ms}
  * @param initialRebalanceDelayMs {@code group.initial.rebalance.delay.ms}
  * @param maxMembers {@code group.max.size}
  * @param maxOffsetMetadataBytes {@code offset.metadata.max.bytes}
- * @param offsetsRetentionMs {@code offsets.retention.minutes}, as milliseconds
+ * @param offsetsRetentionMs {@code offsets.retention.minutes}, in milliseconds
  */
 public record GroupSettings(
     int minSessionTimeoutMs,

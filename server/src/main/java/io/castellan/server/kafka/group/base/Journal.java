@@ -13,31 +13,31 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's way into the log: one batch at a time. Owned by its group.
+ * Runs a group's operations and writes their changes to the log, one batch at a time. Owned by its
+ * group.
  *
- * <p>A {@link Turn} decides against the group's {@link RecordTable}s, whose changes hold at once,
- * so that the next turn of the batch sees them; but nobody is answered before they are in the log.
- * Turns that come meanwhile wait, and then share the next batch: the more members come at once, the
- * fewer batches there are for each.
+ * <p>A {@link Turn} changes the group's {@link RecordTable}s immediately, so the next operation in
+ * the batch sees the changes, but no response is sent until they are committed. Operations that
+ * arrive during a write wait and share the next batch, so batches grow with load.
  *
- * <p>When a batch cannot be stored, its changes are undone, last first, and its turns refused. Some
- * of it may be in the log all the same (a timeout says nothing), where the next coordinator would
- * find it: so what holds again is written again, before anything that comes after, and before
- * anybody is answered, even one that changes nothing.
+ * <p>If a write fails, its changes are undone in reverse order and its operations are rejected.
+ * Some records may have reached the log anyway (a timeout is ambiguous), and the next coordinator
+ * would load them. The restored rows are therefore rewritten before any later change and before any
+ * response, even for a read-only operation.
  *
- * <p>A rebalance of thousands of members is larger than a batch may be. It is written in parts; a
- * coordinator that finds only the first ones finds a group epoch beyond that of its target
- * assignment, and assigns again.
+ * <p>A rebalance of thousands of members exceeds the maximum batch size and is split into several
+ * batches. A coordinator that loads only the first ones sees a group epoch greater than the
+ * assignment epoch and recomputes the target assignment.
  */
 public final class Journal {
-  /** Well below max.message.bytes of the topic, whose default is 1 MiB. */
+  /** The maximum batch size, well below the topic's default max.message.bytes of 1 MiB. */
   private static final int MAX_BATCH_BYTES = 512 * 1024;
 
   private record Change(CoordinatorRecord record, Undo undo) {}
 
-  /** Takes a change back. */
+  /** Reverts one change. */
   interface Undo {
-    /** Returns the row as it is again. */
+    /** Reverts the change and returns the record of the restored row. */
     CoordinatorRecord run();
   }
 
@@ -47,34 +47,38 @@ public final class Journal {
   private List<Change> changes = new ArrayList<>();
   private final Map<Bytes, CoordinatorRecord> doubtful = new LinkedHashMap<>();
 
-  /** Whether the log may say what does not hold, because of a batch that failed. */
+  /**
+   * Whether a failed write may have left records in the log that differ from the in-memory state.
+   */
   private boolean inDoubt;
 
   private boolean writing;
   private @Nullable ErrorCode closed;
 
-  /** Brings the target assignment up to date, if it is time. */
+  /** Updates the target assignment if an update is due. */
   public interface Assigning {
-    /** Between the changes of a batch and its answers. */
+    /** Runs after the operations of a batch have applied their changes and before they respond. */
     void run(long nowMs);
   }
 
-  /** Looks at the group outside of any turn. */
+  /** Runs after a write, outside any operation. */
   public interface Written {
-    /** Another batch may be on its way already. */
+    /** Runs the callback. The next batch may already be in flight. */
     void run(long nowMs, Effects out);
   }
 
   /**
-   * @param assigning what is done once for all turns of a batch
-   * @param after what is done each time that the log was written, or was not
+   * Creates a queue.
+   *
+   * @param assigning runs once per batch of operations
+   * @param after runs after each write, whether it succeeded or failed
    */
   public Journal(Assigning assigning, Written after) {
     this.assigning = assigning;
     this.after = after;
   }
 
-  /** Take a turn: now, or when the log has what came before. */
+  /** Runs an operation now, or after the in-flight write completes. */
   public void take(Turn turn, long nowMs, Effects out) {
     if (closed != null) {
       turn.refuse(closed, out);
@@ -86,7 +90,7 @@ public final class Journal {
     }
   }
 
-  /** Write something first, when anything is written. */
+  /** Adds records to the start of the next write, without triggering one. */
   public void precede(List<CoordinatorRecord> records) {
     records.forEach(this::writeFirst);
   }
@@ -98,9 +102,10 @@ public final class Journal {
   }
 
   /**
-   * What takes the whole group out of the log: there may be more of it there than in its tables.
+   * Returns the tombstones that delete the whole group, including those still queued for rows that
+   * are in the log but not in its tables.
    *
-   * @param ofTables what takes out the rows of its tables
+   * @param ofTables the tombstones for the rows in its tables
    */
   public List<CoordinatorRecord> tombstones(List<CoordinatorRecord> ofTables) {
     List<CoordinatorRecord> all = new ArrayList<>();
@@ -109,22 +114,25 @@ public final class Journal {
     return all;
   }
 
-  /** Whether nobody is served here any more. */
+  /** Returns whether the queue is closed and rejects all operations. */
   public boolean isClosed() {
     return closed != null;
   }
 
-  /** Whether nothing is on its way into the log, so that what the tables say is what it says. */
+  /** Returns whether no write is in flight. */
   public boolean isSettled() {
     return !writing;
   }
 
-  /** Whether the log says what the tables say, and nothing else can come of it. */
+  /**
+   * Returns whether the log matches the tables, with no write in flight and no records left to
+   * rewrite.
+   */
   public boolean isCertain() {
     return !writing && doubtful.isEmpty();
   }
 
-  /** A row has changed. */
+  /** Registers a row change for the current batch. */
   void changed(CoordinatorRecord record, Undo undo) {
     changes.add(new Change(record, undo));
   }
@@ -168,7 +176,8 @@ public final class Journal {
             inDoubt = false;
             next.addAnswers(answers);
           } else {
-            // Too few replicas are known before anything is written; they may be too few for long.
+            // NOT_ENOUGH_REPLICAS is raised before the append, so it needs no repair, and it may
+            // persist.
             inDoubt |= part > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
             undo(decided);
             ErrorCode refusal = AppendErrors.ofModernGroup(error);
@@ -177,7 +186,7 @@ public final class Journal {
           if (!waiting.isEmpty()) {
             decide(nowMs, next);
           }
-          if (closed == null) { // else another coordinator may write by now
+          if (closed == null) { // once closed, another coordinator may be writing
             after.run(nowMs, next);
           }
         });
@@ -190,7 +199,7 @@ public final class Journal {
     changes.clear();
   }
 
-  /** Records in batches that are not too large for the log, in their order. */
+  /** Splits records into batches that fit the log's size limit, preserving their order. */
   public static List<List<CoordinatorRecord>> parts(List<CoordinatorRecord> records) {
     List<List<CoordinatorRecord>> parts = new ArrayList<>();
     List<CoordinatorRecord> part = new ArrayList<>();
@@ -211,11 +220,11 @@ public final class Journal {
   }
 
   /**
-   * Write what takes the group out of the log, and what comes in its place; turns wait meanwhile.
-   * The journal must be settled.
+   * Writes the group's tombstones and the records of its replacement, while operations wait. The
+   * queue must be idle.
    *
-   * @param whenWritten run when it is in the log; then the journal is to be closed
-   * @param otherwise what the log must say if that fails, and all goes on as before
+   * @param whenWritten runs once the records are committed, and must close the queue
+   * @param otherwise the records that repair the log if the write fails and the group continues
    */
   public void writeLast(
       List<CoordinatorRecord> records,
@@ -252,7 +261,10 @@ public final class Journal {
         });
   }
 
-  /** Nobody is served here any more; the batch on its way refuses its turns by itself. */
+  /**
+   * Rejects all waiting and future operations. Operations of the in-flight batch complete with its
+   * append.
+   */
   public void close(ErrorCode error, Effects out) {
     closed = error;
     waiting.forEach(turn -> turn.refuse(error, out));

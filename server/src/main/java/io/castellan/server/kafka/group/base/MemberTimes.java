@@ -1,16 +1,19 @@
 package io.castellan.server.kafka.group.base;
 
 /**
- * How often the members of a group are to be heard of: the broker's settings, or the group's own.
+ * The session timeout and heartbeat interval of a group, from the broker config or the group's own
+ * config.
  *
- * @param sessionTimeoutMs silence after which a member is out
- * @param heartbeatIntervalMs how often it is asked to send heartbeats
+ * @param sessionTimeoutMs how long a member may go without a heartbeat before it is removed
+ * @param heartbeatIntervalMs the heartbeat interval sent to members
  */
 public record MemberTimes(int sessionTimeoutMs, int heartbeatIntervalMs) {
 
-  /** Knows them by group. Any time a member is heard of, so that a change needs no restart. */
+  /**
+   * Looks up the config by group id. Called on every heartbeat, so config changes need no restart.
+   */
   public interface Lookup {
-    /** Those of a group, whether or not it exists. */
+    /** Returns the config for a group id, whether or not the group exists. */
     MemberTimes of(String groupId);
   }
 }

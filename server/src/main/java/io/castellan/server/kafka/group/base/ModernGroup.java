@@ -7,64 +7,62 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group whose coordinator assigns (KIP-848 and what followed it). All that it knows stands in
- * {@link RecordTable}s, each row of which is a record of the log; so the same code reads a log and
- * lives on. A new kind of group is an implementation of this and a {@link Factory} for the shard.
+ * A group with server-side assignment: a consumer (KIP-848), share or streams group. Its whole
+ * state is in {@link RecordTable}s whose rows are log records, so loading and live updates use the
+ * same code. A new group type implements this interface and provides a {@link Factory} to the
+ * shard.
  */
 public interface ModernGroup extends Group {
 
-  /** A group's place in its shard, beside its offsets. */
+  /** Lets a group call back into the shard that holds it. */
   interface Seat {
     /**
-     * The group may want to be woken earlier than it said. Not needed in a request, which is
-     * followed by a look at {@link Group#wakeAtMs} anyway.
+     * Reschedules the group's timer because its next deadline may have moved earlier. Not needed
+     * during a request, after which the shard checks {@link Group#wakeAtMs} anyway.
      */
     void rearm();
 
-    /** Another group sits here from now on: the same one by another protocol. */
+    /** Replaces this group with a group of another type that has the same id. */
     void leaveTo(Group successor);
   }
 
-  /** Makes groups of one kind. */
+  /** Creates groups of one type. */
   interface Factory {
-    /**
-     * A group without members.
-     *
-     * @param seat its place in the shard
-     */
+    /** Creates an empty group. */
     ModernGroup create(String groupId, Seat seat);
   }
 
   /**
-   * Take in a record of the log while it is read. Records may come in any order, since a checkpoint
-   * has forgotten theirs, but the last value of a key comes last.
+   * Applies a record during log replay. Records of different keys may arrive in any order, because
+   * a checkpoint does not preserve it, but the latest value of each key arrives last.
    *
-   * @param keyVersion which kind of record it is
-   * @param name what the key names besides the group, such as a member; empty for nothing
-   * @param value with its leading version; null deletes
+   * @param keyVersion the record type
+   * @param name the rest of the key after the group id, such as a member id; empty if there is none
+   * @param value the value, including its leading version; null for a tombstone
    */
   void load(short keyVersion, String name, @Nullable ByteBuf value);
 
   /**
-   * It comes in place of a group of another kind, whose records go when its own first ones come.
+   * Marks this group as the replacement for a group of another type, which is deleted by this
+   * group's first write.
    *
-   * @param tombstones of those records
+   * @param tombstones the tombstones for the replaced group's records
    */
   void replace(List<CoordinatorRecord> tombstones);
 
   /**
-   * A member joins while a group of another kind with members has the name: take them over, if that
-   * can be done while they live.
+   * Tries an online upgrade: takes over the members of a non-empty group of another type with the
+   * same id.
    *
-   * @return whether it is done; the other group is abandoned then
+   * @return whether the upgrade started, in which case the other group is closed
    */
   default boolean adopt(Group before, long nowMs, Effects out) {
     return false;
   }
 
-  /** Whether the log knows the group: a row is left. */
+  /** Returns whether any of the group's tables has a row. */
   boolean isStored();
 
-  /** The log is read: members have a full session from now. */
+  /** Called once the log is loaded. Starts a full session timeout for every member. */
   void onLoaded(long nowMs, Effects out);
 }

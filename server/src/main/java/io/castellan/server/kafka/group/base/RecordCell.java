@@ -6,7 +6,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RecordTable} with one row at most: what a group has once. Owned by its group.
+ * A {@link RecordTable} with at most one row, for group-level values such as the epoch. Owned by
+ * its group.
  *
  * @param <V> an immutable value
  */
@@ -17,46 +18,48 @@ public final class RecordCell<V> {
   private final V absent;
 
   /**
-   * @param absent what holds while the row is not there
-   * @param form the row as it stands in the log; null for a row that is not there
+   * Creates an empty cell.
+   *
+   * @param absent the value returned while there is no row
+   * @param form converts a value to its log record, or null to a tombstone
    */
   public RecordCell(Journal journal, V absent, Function<@Nullable V, CoordinatorRecord> form) {
     this.absent = absent;
     this.table = new RecordTable<>(journal, (row, value) -> form.apply(value));
   }
 
-  /** What the row says. */
+  /** Returns the value, or the default if there is no row. */
   public V get() {
     V value = table.get(ROW);
     return value == null ? absent : value;
   }
 
-  /** Whether there is a row. */
+  /** Returns whether the row exists. */
   public boolean isThere() {
     return !table.isEmpty();
   }
 
-  /** Set the row. One that stays the same is not written. */
+  /** Sets the value. An unchanged value is not written. */
   public void put(V value) {
     table.put(ROW, value);
   }
 
-  /** Remove the row. */
+  /** Removes the row. */
   public void remove() {
     table.remove(ROW);
   }
 
-  /** What the log says of the row. */
+  /** Applies a value replayed from the log. */
   public void load(@Nullable V value) {
     table.load(ROW, value);
   }
 
-  /** The row as the log has it; none if it is not there. */
+  /** Returns the row's log record, or an empty list if there is no row. */
   public List<CoordinatorRecord> records() {
     return table.records();
   }
 
-  /** What removes the row from the log, whether or not it is in it. */
+  /** Returns the row's tombstone, whether or not the row exists. */
   public CoordinatorRecord tombstone() {
     return table.tombstone(ROW);
   }

@@ -8,13 +8,14 @@ import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as halves of records of {@code __consumer_offsets}: an int16 version, then the fields.
+ * Serializes keys and values of {@code __consumer_offsets} records: an int16 version followed by
+ * the message fields.
  */
 public final class RecordForm {
-  /** What one large group has needed is not kept for ever. */
+  /** A larger scratch buffer is released, so that one large group does not pin memory. */
   private static final int MOST_KEPT_BYTES = 1 << 20;
 
-  /** Messages are written here first, since nobody knows how long they will be. */
+  /** Messages are serialized here first, because their size is not known in advance. */
   private static final ThreadLocal<ByteBuf> SCRATCH = ThreadLocal.withInitial(Unpooled::buffer);
 
   private static final Codecs CODECS = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
@@ -22,10 +23,10 @@ public final class RecordForm {
   private RecordForm() {}
 
   /**
-   * A record.
+   * Builds a record from a key and a value.
    *
-   * @param keyVersion which kind of record it is
-   * @param value null deletes the key
+   * @param keyVersion the record type
+   * @param value null for a tombstone
    */
   public static CoordinatorRecord record(
       int keyVersion, Record key, int valueVersion, @Nullable Record value) {
@@ -33,8 +34,8 @@ public final class RecordForm {
         bytes(keyVersion, key), value == null ? null : bytes(valueVersion, value));
   }
 
-  /** One half. */
-  @SuppressWarnings("unchecked") // a message's class is that of its type
+  /** Serializes a key or value with its version prefix. */
+  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
   public static <T extends Record> byte[] bytes(int version, T message) {
     ByteBuf out = SCRATCH.get().clear();
     out.writeShort(version);
@@ -45,12 +46,12 @@ public final class RecordForm {
     return ByteBufUtil.getBytes(out);
   }
 
-  /** Reads a half whose version was not read yet. */
+  /** Deserializes a key or value, starting at its version prefix. */
   public static <T extends Record> T read(Class<T> type, ByteBuf in) {
     return CODECS.of(type, in.readShort()).read(in);
   }
 
-  /** Reads a half after its version. */
+  /** Deserializes a key or value whose version prefix has already been read. */
   public static <T extends Record> T read(Class<T> type, short version, ByteBuf in) {
     return CODECS.of(type, version).read(in);
   }

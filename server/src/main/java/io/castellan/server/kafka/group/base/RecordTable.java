@@ -9,26 +9,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Part of what a group knows: a table each row of which is a record of the log. A row that is put
- * or removed is written, and put back if that fails; a row that was read from the log is only kept.
- * Owned by its group.
+ * A table of group state in which each row is a log record. Puts and removes are written to the log
+ * and reverted if the write fails; replayed rows are only stored. Owned by its group.
  *
- * @param <K> names a row within its group
+ * @param <K> the row key within the group
  * @param <V> an immutable value
  */
 public final class RecordTable<K, V> {
 
-  /** A row as it stands in the log. */
+  /** Converts a row to its log record. */
   public interface Form<K, V> {
-    /**
-     * @param value null for a row that is not there
-     */
+    /** Returns the record for a row, or its tombstone if the value is null. */
     CoordinatorRecord record(K key, @Nullable V value);
   }
 
-  /** Follows a table, to keep what can be told from it at hand. */
+  /** Observes a table in order to maintain derived indexes. */
   public interface Watcher<K, V> {
-    /** A row is another one, for whatever reason. */
+    /** Called on every row change, including replay and rollback. */
     void onChange(K key, @Nullable V before, @Nullable V after);
   }
 
@@ -37,41 +34,41 @@ public final class RecordTable<K, V> {
   private final Watcher<K, V> watcher;
   private final Map<K, V> rows = new HashMap<>();
 
-  /** An empty table that nobody follows. */
+  /** Creates an empty table without a listener. */
   public RecordTable(Journal journal, Form<K, V> form) {
     this(journal, form, (key, before, after) -> {});
   }
 
-  /** An empty table. */
+  /** Creates an empty table. */
   public RecordTable(Journal journal, Form<K, V> form, Watcher<K, V> watcher) {
     this.journal = journal;
     this.form = form;
     this.watcher = watcher;
   }
 
-  /** A row, or null. */
+  /** Returns the row's value, or null. */
   public @Nullable V get(K key) {
     return rows.get(key);
   }
 
-  /** All rows, as they are at any time. */
+  /** Returns an unmodifiable live view of all rows. */
   public Map<K, V> rows() {
     return Collections.unmodifiableMap(rows);
   }
 
-  /** Whether it has no rows. */
+  /** Returns whether the table has no rows. */
   public boolean isEmpty() {
     return rows.isEmpty();
   }
 
-  /** Set a row. One that stays the same is not written. */
+  /** Sets a row. An unchanged value is not written. */
   public void put(K key, V value) {
     if (!value.equals(rows.get(key))) {
       write(key, value);
     }
   }
 
-  /** Remove a row. */
+  /** Removes a row. */
   public void remove(K key) {
     if (rows.containsKey(key)) {
       write(key, null);
@@ -89,20 +86,20 @@ public final class RecordTable<K, V> {
         });
   }
 
-  /** What the log says of a row. */
+  /** Applies a row without writing it, as during log replay. */
   public void load(K key, @Nullable V value) {
     V before = value == null ? rows.remove(key) : rows.put(key, value);
     watcher.onChange(key, before, value);
   }
 
-  /** All rows as the log has them. */
+  /** Returns the log records of all rows. */
   public List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>();
     rows.forEach((key, value) -> records.add(form.record(key, value)));
     return records;
   }
 
-  /** What removes a row from the log, whether or not it is in it. */
+  /** Returns the tombstone for a row, whether or not the row exists. */
   public CoordinatorRecord tombstone(K key) {
     return form.record(key, null);
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.base;
 
 /**
- * For which epoch of the group partitions were assigned.
+ * The group epoch for which the target assignment was computed.
  *
- * @param timeMs when; of a consumer group without members, since when it has none
+ * @param timeMs when it was computed; for an empty consumer group, when the group became empty
  */
 public record TargetEpoch(int epoch, long timeMs) {}

@@ -8,18 +8,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One partition of one topic, by the topic's id: a topic that is made anew is another one. */
+/** A partition identified by topic id, so that a recreated topic has different partitions. */
 public record TopicIdPartition(Uuid topicId, int partition)
     implements Comparable<TopicIdPartition> {
 
-  /** Orders by topic, then by number. */
+  /** Orders by topic id, then by partition number. */
   @Override
   public int compareTo(TopicIdPartition other) {
     int byTopic = topicId.compareTo(other.topicId);
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  /** The numbers of each topic's partitions, in order. */
+  /** Returns the sorted partition numbers of each topic. */
   public static Map<Uuid, List<Integer>> byTopic(Set<TopicIdPartition> partitions) {
     Map<Uuid, List<Integer>> topics = new TreeMap<>();
     for (TopicIdPartition partition : new TreeSet<>(partitions)) {

@@ -4,21 +4,24 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.shard.Effects;
 
 /**
- * What a request, or the passing of time, does to a group. Several turns may share a batch of the
- * log: first each says what it changes, then the group assigns once for all of them, then each
- * looks at what it got.
+ * An operation on a group, caused by a request or a timer. Several operations may share one log
+ * batch: first each applies its changes, then the target assignment is updated once, then each
+ * builds its response.
  */
 public interface Turn {
-  /** Change what the group knows of who asks. */
+  /** Applies the operation's changes to the group's state. */
   default void change(long nowMs) {}
 
   /**
-   * Take a step towards the assignment, and answer.
+   * Reconciles the member with the target assignment and responds.
    *
-   * @param answers leave when all that was changed is in the log
+   * @param answers collects responses, which are sent once all changes of the batch are committed
    */
   default void answer(long nowMs, Effects answers) {}
 
-  /** What was changed could not be kept, and is undone. */
+  /**
+   * Fails the operation because the write failed or the group is closed. Its changes have been
+   * undone.
+   */
   void refuse(ErrorCode error, Effects out);
 }

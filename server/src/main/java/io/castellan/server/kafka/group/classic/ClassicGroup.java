@@ -17,15 +17,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group of the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup). Owned by its
- * shard's lane.
+ * A group that uses the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup). Owned by
+ * its shard's lane.
  *
- * <p>A rebalance has two phases: {@link Rebalance} gathers the members, {@link Syncs} hands out
- * what the leader assigns.
+ * <p>A rebalance has two phases: {@link Rebalance} collects the members, and {@link Syncs}
+ * distributes the leader's assignment.
  *
  * <p>Invariants: joins wait only in {@code PREPARING_REBALANCE}, syncs only in {@code
  * COMPLETING_REBALANCE}; the leader is a member; the generation never decreases; {@link #wakeAtMs}
- * is never later than the first thing due.
+ * is never later than the earliest deadline.
  */
 public final class ClassicGroup implements Group {
   private final Standing group;
@@ -34,9 +34,9 @@ public final class ClassicGroup implements Group {
   private final Syncs syncs;
 
   /**
-   * @param id the group's name
-   * @param memberIdSuffixes unique texts for member ids
-   * @param nowMs the time now, milliseconds
+   * Creates an empty group.
+   *
+   * @param memberIdSuffixes supplies unique suffixes for new member ids
    */
   public ClassicGroup(
       String id, GroupSettings settings, Supplier<String> memberIdSuffixes, long nowMs) {
@@ -46,7 +46,7 @@ public final class ClassicGroup implements Group {
     this.syncs = new Syncs(group, rebalance);
   }
 
-  /** A group as it was stored; its members have a full session timeout from now. */
+  /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public static ClassicGroup restore(
       GroupSnapshot stored, GroupSettings settings, Supplier<String> memberIdSuffixes, long nowMs) {
     ClassicGroup restored = new ClassicGroup(stored.groupId(), settings, memberIdSuffixes, nowMs);
@@ -66,8 +66,8 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * It was restored. If it has more members than may be, everyone must join again, and the last to
-   * come are turned away (KIP-389).
+   * Called after the group is restored. Triggers a rebalance if the group exceeds its maximum size,
+   * which rejects the last members to rejoin (KIP-389).
    *
    * @param maxMembers {@code group.max.size}
    */
@@ -78,19 +78,22 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * A member joins; it is answered when the join phase ends, or at once when there is nothing to
-   * wait for.
+   * Handles a JoinGroup request. Responds when the join phase completes, or immediately if no
+   * rebalance is needed.
    */
   public void join(JoinRequest request, Consumer<JoinResult> answer, long nowMs, Effects out) {
     joins.join(request, answer, nowMs, out);
   }
 
-  /** The size of the protocols that its members offer. */
+  /** Returns the total size of the members' protocol metadata. */
   public long metadataBytes() {
     return group.members.metadataBytes();
   }
 
-  /** By how much a join would raise {@link #metadataBytes}; a known member replaces its own. */
+  /**
+   * Returns how much a join would increase {@link #metadataBytes}. An existing member replaces its
+   * own metadata.
+   */
   public long metadataGrowth(JoinRequest request) {
     String instanceId = request.instanceId();
     Member known =
@@ -100,12 +103,12 @@ public final class ClassicGroup implements Group {
     return request.metadataBytes() - (known == null ? 0 : Protocol.bytes(known.protocols));
   }
 
-  /** A member asks for its assignment; it is answered when the leader's is stored. */
+  /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
   public void sync(SyncRequest request, Consumer<SyncResult> answer, long nowMs, Effects out) {
     syncs.sync(request, answer, nowMs, out);
   }
 
-  /** A member is alive. */
+  /** Handles a Heartbeat request. */
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int memberGeneration, long nowMs) {
     ErrorCode wrong = group.checkMember(memberId, instanceId);
@@ -122,7 +125,10 @@ public final class ClassicGroup implements Group {
         : ErrorCode.NONE;
   }
 
-  /** A member leaves by itself, or an admin removes it (a static one by its instance id alone). */
+  /**
+   * Removes a member that leaves or that an admin removes. An admin can identify a static member by
+   * its instance id alone.
+   */
   public ErrorCode leave(String memberId, @Nullable String instanceId, long nowMs, Effects out) {
     if (group.state == GroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
@@ -171,7 +177,7 @@ public final class ClassicGroup implements Group {
         : ErrorCode.NONE;
   }
 
-  /** KIP-447. */
+  /** Validates the member and generation of a transactional offset commit (KIP-447). */
   private ErrorCode checkInTransaction(Committer by) {
     if (by.generation() < 0 && group.state == GroupState.EMPTY) {
       return ErrorCode.NONE;
@@ -188,31 +194,32 @@ public final class ClassicGroup implements Group {
     return ErrorCode.NONE;
   }
 
-  /** Everyone must join again, though nothing is wrong with the group. */
+  /** Forces a rebalance. */
   public void rebalance(long nowMs, Effects out) {
     rebalance.start(nowMs, out);
   }
 
-  /** A group as the log has it. */
+  /** Returns the log record for a group snapshot. */
   public static CoordinatorRecord record(GroupSnapshot stored) {
     return GroupRecords.group(stored);
   }
 
   /**
-   * It comes in place of a group of another kind, whose records go when its own first ones come.
+   * Marks this group as the replacement for a group of another type, which is deleted by this
+   * group's first write.
    *
-   * @param tombstones of all that the other group may have written
+   * @param tombstones the tombstones for all records that the other group may have written
    */
   public void replace(List<CoordinatorRecord> tombstones) {
     group.leftovers = List.copyOf(tombstones);
   }
 
   /**
-   * It was to become a group of another kind, and that could not be written, or so it seems. The
-   * log is told that nothing came of it. If that fails, too, everyone must join again: then what
-   * they are assigned is not handed out before the log has it, and has the other group no more.
+   * Continues as a classic group after the write of an upgrade failed, possibly leaving records in
+   * the log. Rewrites the classic group together with tombstones for those records. If that also
+   * fails, triggers a rebalance, so that no assignment is distributed until the log is repaired.
    *
-   * @param tombstones of all that the other group may have written
+   * @param tombstones the tombstones for all records that the other group may have written
    */
   public void goOn(List<CoordinatorRecord> tombstones, Effects out) {
     replace(tombstones);
@@ -229,26 +236,26 @@ public final class ClassicGroup implements Group {
         out);
   }
 
-  /** What takes out of the log all that may be there of a group of this name. */
+  /** Returns tombstones for all records that may exist under this group id. */
   public List<CoordinatorRecord> allTombstones() {
     List<CoordinatorRecord> all = new ArrayList<>(group.leftovers);
     all.add(GroupRecords.deletedGroup(group.id));
     return all;
   }
 
-  /** What takes a group out of the log. */
+  /** Returns the tombstone for a classic group record. */
   public static CoordinatorRecord tombstone(String groupId) {
     return GroupRecords.deletedGroup(groupId);
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {
     return group.wakeAtMs;
   }
 
-  /** Expires members and promised ids, ends phases that took too long. */
+  /** Expires members and pending member ids, and ends rebalance phases that have timed out. */
   @Override
   public void onTime(long nowMs, Effects out) {
     group.promisedIds.expire(nowMs);
@@ -271,14 +278,16 @@ public final class ClassicGroup implements Group {
       removeUnsynced(group.members.unsynced(), nowMs, out);
     }
     if (group.state == GroupState.STABLE && group.phase.isOver(nowMs)) {
-      removeUnsynced(group.members.owingSync(), nowMs, out); // nobody reads their partitions
+      // their partitions are not being consumed
+      removeUnsynced(group.members.owingSync(), nowMs, out);
     }
     recomputeWake(nowMs);
   }
 
   private void removeUnsynced(List<Member> unsynced, long nowMs, Effects out) {
     if (unsynced.isEmpty()) {
-      group.phase.stop(); // all synced: the leader's assignment is stored, or about to be
+      // all members synced; the leader's assignment is stored or being stored
+      group.phase.stop();
       return;
     }
     for (Member member : unsynced) {
@@ -304,20 +313,21 @@ public final class ClassicGroup implements Group {
     group.enter(GroupState.DEAD, nowMs);
   }
 
-  /** Whether somebody was given an id and has not joined with it yet. */
+  /** Returns whether a client has been given a member id and has not yet joined with it. */
   @Override
   public boolean expectsMembers() {
     return !group.promisedIds.isEmpty();
   }
 
-  /** The group with its members, as DescribeGroups shows it while it is stable. */
+  /** Returns the group and its members, as DescribeGroups reports a stable group. */
   public GroupSnapshot describe() {
     return group.snapshot(Map.of());
   }
 
   /**
-   * Of an empty group since it became empty, of topics that a stable group of consumers does not
-   * read any more and of a group without members since the commit (KIP-211).
+   * Returns the retention rule of KIP-211. For an empty group, retention starts when it became
+   * empty. For standalone consumers, and for topics that a stable consumer group no longer
+   * subscribes to, it starts at the commit.
    */
   @Override
   public Retention retention() {
@@ -362,12 +372,12 @@ public final class ClassicGroup implements Group {
     return group.id;
   }
 
-  /** Where it stands. */
+  /** Returns the current group state. */
   public GroupState state() {
     return group.state;
   }
 
-  /** Since when, milliseconds. */
+  /** Returns the time at which the group entered its current state. */
   public long stateSinceMs() {
     return group.stateSinceMs;
   }
@@ -377,7 +387,7 @@ public final class ClassicGroup implements Group {
     return group.protocolType;
   }
 
-  /** The generation; 0 before the first. */
+  /** Returns the generation id; 0 before the first rebalance. */
   public int generation() {
     return group.generation;
   }

@@ -5,23 +5,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes classic groups.
+ * Creates classic groups.
  *
- * @param memberIdSuffixes unique texts for member ids
+ * @param memberIdSuffixes supplies unique suffixes for new member ids
  */
 public record ClassicGroups(GroupSettings settings, Supplier<String> memberIdSuffixes) {
 
-  /** A group without members. */
+  /** Creates an empty group. */
   public ClassicGroup create(String groupId, long nowMs) {
     return new ClassicGroup(groupId, settings, memberIdSuffixes, nowMs);
   }
 
-  /** An id for a member that has none; null if it would be too long to be stored. */
+  /** Generates a member id; returns null if it would be too long to store. */
   public @Nullable String newMemberId(JoinRequest request) {
     return request.newMemberId(memberIdSuffixes.get());
   }
 
-  /** A group as it was stored; its members have a full session timeout from now. */
+  /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public ClassicGroup restore(GroupSnapshot stored, long nowMs) {
     return ClassicGroup.restore(stored, settings, memberIdSuffixes, nowMs);
   }

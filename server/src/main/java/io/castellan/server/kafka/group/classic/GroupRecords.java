@@ -7,11 +7,12 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * Classic groups as records of {@code __consumer_offsets}. Writes the version that brokers from 2.3
- * on write, so that any of them can take the partition over; reads all of them.
+ * Serializes classic groups as {@code __consumer_offsets} records. Writes the version that Apache
+ * Kafka 2.3 and later write, so that any such broker can take over the partition. Reads all
+ * versions.
  */
 public final class GroupRecords {
-  /** The version of the key, which says what kind of record it is. */
+  /** The key version that denotes a group metadata record. */
   public static final short KEY_VERSION = 2;
 
   private static final short VALUE_VERSION = 3;
@@ -51,7 +52,7 @@ public final class GroupRecords {
         KEY_VERSION, new GroupMetadataRecord.Key(groupId), VALUE_VERSION, null);
   }
 
-  /** The group that a value, with its version, describes. */
+  /** Parses a group metadata value, starting at its version prefix. */
   public static GroupSnapshot readGroup(String groupId, ByteBuf value) {
     GroupMetadataRecord.Value group = RecordForm.read(GroupMetadataRecord.Value.class, value);
     List<GroupSnapshot.StoredMember> members =

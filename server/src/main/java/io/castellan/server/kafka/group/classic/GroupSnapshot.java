@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classic group as it is stored in {@code __consumer_offsets}: what a coordinator that takes over
- * needs to know.
+ * A classic group as stored in {@code __consumer_offsets}, with everything a new coordinator needs
+ * to restore it.
  *
- * @param protocolType empty for a group that only holds offsets
- * @param stateTimestampMs when the group came into its state; -1 unknown
+ * @param protocolType empty for a group that only stores offsets
+ * @param stateTimestampMs when the group entered its current state; -1 if unknown
  */
 public record GroupSnapshot(
     String groupId,
@@ -20,7 +20,7 @@ public record GroupSnapshot(
     long stateTimestampMs,
     List<StoredMember> members) {
 
-  /** A member with its subscription under the chosen protocol and its assignment. */
+  /** A member with its assignment and its subscription for the selected protocol. */
   public record StoredMember(
       String memberId,
       @Nullable String instanceId,

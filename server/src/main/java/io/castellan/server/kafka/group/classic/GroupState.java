@@ -1,16 +1,18 @@
 package io.castellan.server.kafka.group.classic;
 
-/** Where a classic group stands; the text is what DescribeGroups and ListGroups show. */
+/**
+ * The state of a classic group. The text is the state that DescribeGroups and ListGroups report.
+ */
 public enum GroupState {
-  /** No members; it may hold offsets. */
+  /** The group has no members, but may have committed offsets. */
   EMPTY("Empty"),
-  /** Members are joining. */
+  /** The group is waiting for members to join. */
   PREPARING_REBALANCE("PreparingRebalance"),
-  /** All joined; the leader's assignment is awaited. */
+  /** All members have joined, and the group is waiting for the leader's assignment. */
   COMPLETING_REBALANCE("CompletingRebalance"),
-  /** Everyone has an assignment. */
+  /** Every member has an assignment. */
   STABLE("Stable"),
-  /** Gone: no members and no offsets. */
+  /** The group has been deleted or unloaded. */
   DEAD("Dead");
 
   private final String text;
@@ -19,7 +21,7 @@ public enum GroupState {
     this.text = text;
   }
 
-  /** As clients know it. */
+  /** Returns the state name reported to clients. */
   public String text() {
     return text;
   }

@@ -5,19 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member says when it joins, whatever the version it said it in.
+ * A JoinGroup request, independent of its version.
  *
- * @param memberId empty for a member that has none yet
- * @param instanceId set for a static member (KIP-345)
- * @param clientId of the request's header
- * @param clientHost the peer's address as DescribeGroups shows it, "/10.0.0.7"
- * @param sessionTimeoutMs silence after which the member is out
- * @param rebalanceTimeoutMs how long the others wait for it to rejoin
+ * @param memberId empty for a new member
+ * @param instanceId the group instance id of a static member (KIP-345)
+ * @param clientId the client id from the request header
+ * @param clientHost the client address as DescribeGroups reports it, such as "/10.0.0.7"
+ * @param sessionTimeoutMs how long the member may go without a heartbeat before it is removed
+ * @param rebalanceTimeoutMs how long the group waits for the member to rejoin
  * @param protocolType "consumer" for consumers
- * @param protocols what it offers, best first
- * @param memberIdRequired whether a new member must come back with the id it is given (v4+,
- *     KIP-394)
- * @param canSkipAssignment whether a leader understands that it need not assign (v9+, KIP-814)
+ * @param protocols the supported protocols, in order of preference
+ * @param memberIdRequired whether a new member must rejoin with the id it is given (v4+, KIP-394)
+ * @param canSkipAssignment whether the client supports the SkipAssignment flag (v9+, KIP-814)
  */
 public record JoinRequest(
     String memberId,
@@ -31,16 +30,15 @@ public record JoinRequest(
     boolean memberIdRequired,
     boolean canSkipAssignment) {
 
-  /** The size of its protocols, which the member keeps. */
+  /** Returns the size of the protocol metadata, which the coordinator retains for the member. */
   public long metadataBytes() {
     return Protocol.bytes(protocols);
   }
 
   /**
-   * An id for a member that has none; null for one whose own name is so long that the id could not
-   * be stored.
+   * Generates a member id; returns null if the client id or instance id makes it too long to store.
    *
-   * @param suffix makes it unique
+   * @param suffix makes the id unique
    */
   @Nullable String newMemberId(String suffix) {
     String id = (instanceId == null ? clientId : instanceId) + "-" + suffix;

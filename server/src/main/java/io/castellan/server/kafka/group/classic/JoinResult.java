@@ -6,15 +6,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a join.
+ * The result of a JoinGroup request.
  *
- * @param generation -1 with an error
- * @param protocolType null with an error
- * @param protocolName the strategy that was chosen; null with an error
- * @param leaderId empty with an error
- * @param memberId the member's own id
- * @param skipAssignment the leader keeps the assignment that stands
- * @param members everyone, for the leader; empty for the others
+ * @param generation -1 on error
+ * @param protocolType null on error
+ * @param protocolName the selected protocol; null on error
+ * @param leaderId empty on error
+ * @param skipAssignment whether the leader must keep the current assignment
+ * @param members all members for the leader; empty for followers
  */
 public record JoinResult(
     ErrorCode error,
@@ -26,22 +25,22 @@ public record JoinResult(
     boolean skipAssignment,
     List<JoinedMember> members) {
 
-  /** A member as its leader sees it. */
+  /** A member as reported to the group leader. */
   public record JoinedMember(String memberId, @Nullable String instanceId, Bytes metadata) {}
 
-  /** The same, to a member that need not assign if it leads (KIP-814). */
+  /** Returns a copy with the given SkipAssignment flag (KIP-814). */
   JoinResult skippingAssignment(boolean skip) {
     return new JoinResult(
         error, generation, protocolType, protocolName, leaderId, memberId, skip, members);
   }
 
-  /** The same, to a member that is to think that another leads. */
+  /** Returns a copy that reports another member id as the leader. */
   JoinResult following(String otherLeaderId) {
     return new JoinResult(
         error, generation, protocolType, protocolName, otherLeaderId, memberId, false, List.of());
   }
 
-  /** A refusal. */
+  /** Returns an error result. */
   public static JoinResult refused(ErrorCode error, String memberId) {
     return new JoinResult(error, -1, null, null, "", memberId, false, List.of());
   }

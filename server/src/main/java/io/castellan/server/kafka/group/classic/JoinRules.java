@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.classic;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.base.GroupSettings;
 
-/** What a join must be to be let in at all, whatever the group is doing. */
+/** Validates the session timeout, group size limit and protocols of a JoinGroup request. */
 final class JoinRules {
   private JoinRules() {}
 
@@ -27,9 +27,9 @@ final class JoinRules {
   }
 
   /**
-   * KIP-389. While everyone is to join again only those who have count: a newcomer may take the
-   * place of a member that is dead, and of a group that was allowed to be larger the last to come
-   * back are turned away.
+   * Applies the group size limit (KIP-389). During a rebalance only members that have rejoined
+   * count. A new member can thus replace a dead one, and an oversized group rejects the last
+   * members to rejoin.
    */
   private static boolean hasRoomFor(JoinRequest request, int most, Standing group) {
     Member known = group.members.get(request.memberId());

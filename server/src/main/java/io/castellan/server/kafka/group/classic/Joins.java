@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JoinGroup: who is let in, under which id, and whether the others must join again for it. Owned by
- * its group.
+ * Handles JoinGroup for a classic group: admits members, assigns member ids and decides whether to
+ * rebalance. Owned by its group.
  */
 final class Joins {
   private final Standing group;
@@ -31,8 +31,8 @@ final class Joins {
   }
 
   /**
-   * A member joins; it is answered when the join phase ends, or at once when there is nothing to
-   * wait for.
+   * Handles a JoinGroup request. Responds when the join phase completes, or immediately if no
+   * rebalance is needed.
    */
   void join(JoinRequest request, Consumer<JoinResult> answer, long nowMs, Effects out) {
     ErrorCode refusal =
@@ -40,7 +40,7 @@ final class Joins {
             ? ErrorCode.COORDINATOR_NOT_AVAILABLE
             : JoinRules.check(request, settings, group);
     if (refusal == ErrorCode.GROUP_MAX_SIZE_REACHED) {
-      out.answer(answer, JoinResult.refused(refusal, "")); // it has no id any more
+      out.answer(answer, JoinResult.refused(refusal, "")); // the member loses its id
       turnAway(request.memberId(), nowMs, out);
       return;
     }
@@ -57,7 +57,10 @@ final class Joins {
     }
   }
 
-  /** Whoever comes back to a group that is full without it is waited for no longer. */
+  /**
+   * Removes a member that was rejected because the group is full, so that the rebalance stops
+   * waiting for it.
+   */
   private void turnAway(String memberId, long nowMs, Effects out) {
     Member member = group.members.get(memberId);
     if (member != null) {
@@ -114,14 +117,16 @@ final class Joins {
       case COMPLETING_REBALANCE -> {
         if (member.protocols.equals(request.protocols())) {
           member.heardOf(nowMs);
-          out.answer(answer, group.joined(member)); // the answer to its first join was lost
+          // the response to its previous join was lost
+          out.answer(answer, group.joined(member));
         } else {
           updateAndRebalance(member, request, answer, nowMs, out);
         }
       }
       case STABLE -> {
         if (member.id.equals(group.leaderId) || !member.protocols.equals(request.protocols())) {
-          updateAndRebalance(member, request, answer, nowMs, out); // a leader rejoins to reassign
+          // a leader rejoins to trigger a new assignment
+          updateAndRebalance(member, request, answer, nowMs, out);
         } else {
           member.heardOf(nowMs);
           out.answer(answer, group.joined(member));
@@ -145,7 +150,10 @@ final class Joins {
     rebalance.start(nowMs, out);
   }
 
-  /** KIP-345: whoever brings a known instance id takes its place, and the one before is fenced. */
+  /**
+   * Replaces the static member that has the same instance id, and fences the old member id
+   * (KIP-345).
+   */
   private void replaceStatic(
       Member before,
       Member after,
@@ -185,8 +193,8 @@ final class Joins {
   }
 
   /**
-   * The one before has its place again. Others may have come meanwhile for a protocol that only its
-   * successor knows: with them it has no future.
+   * Restores the old static member after its replacement could not be stored. Removes it instead if
+   * members that joined in the meantime share no protocol with it.
    */
   private void takeBack(Member before, Member after, long nowMs, Effects out) {
     swap(after, before);
@@ -203,13 +211,13 @@ final class Joins {
     }
   }
 
-  /** The answer to a static member that came back to the assignment it had. */
+  /** Returns the join result for a static member that rejoined without a rebalance. */
   private JoinResult staysAssigned(
       Member member, @Nullable String leaderBefore, boolean canSkipAssignment) {
     if (canSkipAssignment) {
       return group.joined(member).skippingAssignment(member.id.equals(group.leaderId));
     }
-    // An older leader would assign anew if it were told that it leads: it is told the id it had.
+    // An older client would recompute the assignment as leader, so report the old leader id.
     return group.joined(member).following(leaderBefore == null ? "" : leaderBefore);
   }
 }

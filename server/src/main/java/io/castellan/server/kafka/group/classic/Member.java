@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One member of a classic group. Owned by its group. */
+/** A member of a classic group. Owned by its group. */
 final class Member {
-  /** KAFKA-7610: how long a member whose first join never ends is kept. */
+  /** How long a new member is kept while its first join has not completed (KAFKA-7610). */
   static final int NEW_MEMBER_TIMEOUT_MS = 5 * 60 * 1000;
 
   final String id;
@@ -18,24 +18,30 @@ final class Member {
   int sessionTimeoutMs;
   int rebalanceTimeoutMs;
 
-  /** What it offers, best first. Only {@link Members} change it, which count. */
+  /**
+   * The supported protocols, in order of preference. Changed only by {@link Members}, which keeps
+   * counts of them.
+   */
   List<Protocol> protocols;
 
   Bytes assignment = Bytes.EMPTY;
 
-  /** Set while its join waits for the others. Only {@link Members} change it, which count. */
+  /**
+   * The JoinGroup callback, set while the join waits for other members. Changed only by {@link
+   * Members}, which counts waiting joins.
+   */
   @Nullable Consumer<JoinResult> join;
 
-  /** Set while its sync waits for the leader's. */
+  /** The SyncGroup callback, set while the sync waits for the leader's assignment. */
   @Nullable Consumer<SyncResult> sync;
 
-  /** True from the answer to its join until it syncs. */
+  /** True from the JoinGroup response until the member sends SyncGroup. */
   boolean owesSync;
 
-  /** True until its first join is answered. */
+  /** True until the member's first JoinGroup completes. */
   boolean fresh;
 
-  /** When it is out unless it is heard of before. */
+  /** The time at which the member's session expires unless it is renewed. */
   long deadlineMs;
 
   Member(JoinRequest request, String id, long nowMs) {
@@ -74,8 +80,8 @@ final class Member {
   }
 
   /**
-   * Whether it is silent only because we have not answered it; a first join is given five minutes
-   * at most.
+   * Returns whether the member is exempt from session expiration because it is waiting for a
+   * response. A first join is not exempt and gets five minutes at most.
    */
   boolean isWaiting() {
     return (join != null && !fresh) || sync != null;
@@ -90,13 +96,14 @@ final class Member {
     return Bytes.EMPTY;
   }
 
-  /** Its favourite among the candidates. */
+  /** Returns the member's most preferred protocol among the candidates. */
   String vote(Set<String> candidates) {
     for (Protocol protocol : protocols) {
       if (candidates.contains(protocol.name())) {
         return protocol.name();
       }
     }
-    throw new IllegalStateException("member: " + id + " supports none of " + candidates);
+    throw new IllegalStateException(
+        "Member " + id + " supports none of the candidate protocols " + candidates);
   }
 }

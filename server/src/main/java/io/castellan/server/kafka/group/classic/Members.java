@@ -15,16 +15,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a classic group, in the order in which they came. Owned by the group.
+ * The members of a classic group, in join order. Owned by the group.
  *
- * <p>A join asks whether all others have joined and what all can speak. Those are counts, so that
- * ten thousand joins do not look at ten thousand members each.
+ * <p>Each join checks whether all members have joined and which protocols they all support. Both
+ * are kept as counts, so a join does not iterate over the members.
  */
 final class Members {
   private final LinkedHashMap<String, Member> byId = new LinkedHashMap<>();
   private final Map<String, String> idByInstance = new HashMap<>();
 
-  /** How many members offer a protocol. */
+  /** The number of members that support each protocol. */
   private final Map<String, Integer> offers = new HashMap<>();
 
   private int joinedCount;
@@ -71,7 +71,7 @@ final class Members {
     return count == 0 ? null : count;
   }
 
-  /** A member offers protocols; when it joins again, most often the same. */
+  /** Updates a member's supported protocols. The names are usually unchanged on a rejoin. */
   void offer(Member member, List<Protocol> protocols) {
     metadataBytes += Protocol.bytes(protocols) - Protocol.bytes(member.protocols);
     if (haveSameNames(member.protocols, protocols)) {
@@ -96,16 +96,16 @@ final class Members {
   }
 
   /**
-   * A member's join waits from now on, or does not any more.
+   * Sets or clears a member's waiting join.
    *
-   * @param join how it is answered; null when it does not wait
+   * @param join the JoinGroup callback; null to clear it
    */
   void hold(Member member, @Nullable Consumer<JoinResult> join) {
     joinedCount += (join == null ? 0 : 1) - (member.join == null ? 0 : 1);
     member.join = join;
   }
 
-  /** Answer whatever a member still waits for, since it goes. */
+  /** Fails the member's waiting JoinGroup and SyncGroup requests with the error. */
   void dismiss(Member member, ErrorCode error, Effects out) {
     if (member.join != null) {
       out.answer(member.join, JoinResult.refused(error, member.id));
@@ -121,7 +121,7 @@ final class Members {
     return byId.values();
   }
 
-  /** A copy, for loops that remove. */
+  /** Returns a copy of the members, so that the caller can remove them while iterating. */
   List<Member> copy() {
     return new ArrayList<>(byId.values());
   }
@@ -130,7 +130,7 @@ final class Members {
     return byId.size();
   }
 
-  /** The size of the protocols of all members. */
+  /** Returns the total size of all members' protocol metadata. */
   long metadataBytes() {
     return metadataBytes;
   }
@@ -143,7 +143,7 @@ final class Members {
     return byId.isEmpty() ? null : byId.values().iterator().next();
   }
 
-  /** How many have a join that waits. */
+  /** Returns the number of members with a waiting join. */
   int joinedCount() {
     return joinedCount;
   }
@@ -161,7 +161,7 @@ final class Members {
     return null;
   }
 
-  /** Whether a member is who it says: known, and for a static one, not replaced (KIP-345). */
+  /** Validates that the member exists and, if it is static, has not been fenced (KIP-345). */
   ErrorCode check(String memberId, @Nullable String instanceId) {
     if (instanceId == null) {
       return byId.containsKey(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
@@ -173,23 +173,28 @@ final class Members {
     return holder.equals(memberId) ? ErrorCode.NONE : ErrorCode.FENCED_INSTANCE_ID;
   }
 
-  /** The leader if it has joined, else the first who has; null when nobody has. */
+  /**
+   * Returns the leader if it has rejoined, otherwise the first member that has; null if none has.
+   */
   @Nullable Member joinedLeader(@Nullable String leaderId) {
     Member leader = leaderId == null ? null : byId.get(leaderId);
     return leader != null && leader.join != null ? leader : firstJoined();
   }
 
-  /** Those whose sync does not wait. */
+  /** Returns the members without a waiting SyncGroup request. */
   List<Member> unsynced() {
     return byId.values().stream().filter(member -> member.sync == null).toList();
   }
 
-  /** Those who were told of this generation and have not asked for their part in it. */
+  /**
+   * Returns the members that got a JoinGroup response for this generation but have not sent
+   * SyncGroup.
+   */
   List<Member> owingSync() {
     return byId.values().stream().filter(member -> member.owesSync).toList();
   }
 
-  /** Everyone, as the leader's join is answered. */
+  /** Returns the member list for the leader's JoinGroup response. */
   List<JoinResult.JoinedMember> forLeader(@Nullable String protocolName) {
     return byId.values().stream()
         .map(
@@ -200,10 +205,10 @@ final class Members {
   }
 
   /**
-   * Everyone, as the group is stored.
+   * Returns the member list for the group's log record.
    *
-   * @param assignments what is about to be assigned, by member id; who is not in it keeps what it
-   *     has
+   * @param assignments the new assignments by member id; other members keep their current
+   *     assignment
    */
   List<GroupSnapshot.StoredMember> stored(
       @Nullable String protocolName, Map<String, Bytes> assignments) {
@@ -222,7 +227,7 @@ final class Members {
         .toList();
   }
 
-  /** The longest time that any member gives the others to rejoin. */
+  /** Returns the maximum rebalance timeout of all members. */
   int longestRebalanceTimeoutMs() {
     int longest = 0;
     for (Member member : byId.values()) {
@@ -231,7 +236,7 @@ final class Members {
     return longest;
   }
 
-  /** Whether at least one of the protocols is known to every member. */
+  /** Returns whether at least one of the protocols is supported by every member. */
   boolean haveInCommonWith(List<Protocol> offered) {
     for (Protocol protocol : offered) {
       if (allSupport(protocol.name())) {
@@ -242,13 +247,13 @@ final class Members {
   }
 
   /**
-   * The protocol that all support and most prefer; among equals the one that the first member likes
-   * better.
+   * Selects the protocol with the most votes among those that all members support. The first
+   * member's preference breaks ties.
    */
   String electProtocol() {
     Member first = first();
     if (first == null) {
-      throw new IllegalStateException("a group without members has no protocol");
+      throw new IllegalStateException("Cannot select a protocol for an empty group");
     }
     Set<String> candidates = new LinkedHashSet<>();
     for (Protocol protocol : first.protocols) {

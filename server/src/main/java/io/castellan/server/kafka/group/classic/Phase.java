@@ -1,11 +1,10 @@
 package io.castellan.server.kafka.group.classic;
 
 /**
- * The clock of a rebalance: when the joins, or then the syncs, end whoever is missing. Owned by its
- * group.
+ * The timeout of the join phase or sync phase of a classic rebalance. Owned by its group.
  *
- * <p>The first members of an empty group are given time to gather: a delay, which starts anew as
- * long as somebody came during it, up to the rebalance timeout (KIP-134).
+ * <p>The first rebalance of an empty group waits for the initial rebalance delay. The delay repeats
+ * as long as new members joined during it, up to the rebalance timeout (KIP-134).
  */
 final class Phase {
   private final int delayMs;
@@ -18,13 +17,13 @@ final class Phase {
     this.delayMs = delayMs;
   }
 
-  /** Wait for joins or syncs this long. */
+  /** Starts the timeout of a join or sync phase. */
   void start(long nowMs, int timeoutMs) {
     gathering = false;
     endsMs = nowMs + timeoutMs;
   }
 
-  /** Wait for the first members of an empty group. */
+  /** Starts the initial rebalance delay of an empty group. */
   void startGathering(long nowMs, int timeoutMs) {
     if (delayMs <= 0) {
       start(nowMs, timeoutMs);
@@ -36,12 +35,15 @@ final class Phase {
     endsMs = nowMs + delayMs;
   }
 
-  /** Somebody came. */
+  /** Records that a new member joined. */
   void onNewcomer() {
     newcomer = true;
   }
 
-  /** Whether joins wait for others who may come, and not only for those who are known. */
+  /**
+   * Returns whether the initial delay is running, during which joins wait even if all known members
+   * have joined.
+   */
   boolean isGathering() {
     return gathering;
   }
@@ -54,7 +56,9 @@ final class Phase {
     return endsMs <= nowMs;
   }
 
-  /** At its end: give those who gather another delay if somebody came, or be over for good. */
+  /**
+   * Repeats the expired initial delay if a new member joined during it, and returns whether it did.
+   */
   boolean extend(long nowMs) {
     if (!gathering || !newcomer || gatheringLeftMs == 0) {
       gathering = false;
@@ -67,7 +71,7 @@ final class Phase {
     return true;
   }
 
-  /** Wait for nobody any more. */
+  /** Cancels the timeout. */
   void stop() {
     endsMs = Long.MAX_VALUE;
   }

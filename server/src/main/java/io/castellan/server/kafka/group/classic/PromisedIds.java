@@ -5,14 +5,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Member ids that were handed out and not used yet (KIP-394), each with the time when it lapses.
- * Owned by its group.
+ * Member ids that were returned with MEMBER_ID_REQUIRED and not yet used to join (KIP-394), each
+ * with its expiration time. Owned by its group.
  *
- * <p>A client uses its id at once. One that only asks for ids must not fill the memory with them:
- * so the oldest go where there are too many, and whoever comes with one of those is given another.
+ * <p>A normal client uses its id immediately. To bound the memory used by a client that only
+ * requests ids, the oldest ids are evicted when there are too many. A client whose id was evicted
+ * has to request another.
  */
 final class PromisedIds {
-  /** Of all ids together: enough for ten thousand clients with names of the usual length. */
+  /**
+   * Limit on the total length of all ids; enough for ten thousand clients with typical client ids.
+   */
   static final int MOST_CHARS = 1 << 20;
 
   private final LinkedHashMap<String, Long> lapseMsById = new LinkedHashMap<>();
@@ -27,7 +30,7 @@ final class PromisedIds {
     }
   }
 
-  /** Whether an id was promised; it is not any more. */
+  /** Removes an id and returns whether it was pending. */
   boolean remove(String id) {
     boolean promised = lapseMsById.remove(id) != null;
     chars -= promised ? id.length() : 0;
@@ -49,7 +52,7 @@ final class PromisedIds {
     return lapseMsById.isEmpty();
   }
 
-  /** When the first of them lapses; {@link Long#MAX_VALUE} if there is none. */
+  /** Returns the earliest expiration time; {@link Long#MAX_VALUE} if there are no pending ids. */
   long nextLapseMs() {
     long next = Long.MAX_VALUE;
     for (long lapsesMs : lapseMsById.values()) {

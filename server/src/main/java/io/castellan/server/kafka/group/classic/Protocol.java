@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.Bytes;
 import java.util.List;
 
 /**
- * One assignment strategy that a member offers, with what it wants to tell the leader.
+ * An assignment protocol that a member supports, with its metadata for the group leader.
  *
- * @param name of the strategy ("range")
- * @param metadata opaque to us, but for the consumer protocol's subscription
+ * @param name the protocol name, such as "range"
+ * @param metadata opaque to the coordinator, except for consumer protocol subscriptions
  */
 public record Protocol(String name, Bytes metadata) {
 
-  /** The size of the names and the metadata of a member's protocols. */
+  /** Returns the total size of the names and metadata of the protocols. */
   static long bytes(List<Protocol> protocols) {
     long bytes = 0;
     for (Protocol protocol : protocols) {

@@ -7,14 +7,17 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The join phase of a rebalance: everyone's join is held until all known members have joined or the
- * rebalance timeout is over; then the generation grows by one, a protocol that all support is
- * elected and the joins are answered, the leader's with everyone's metadata. A group that was empty
- * waits a little longer for its first members, so that ten consumers that start together rebalance
- * once and not ten times. Owned by its group.
+ * The join phase of a classic rebalance. Joins wait until all known members have joined or the
+ * rebalance timeout expires. Then the generation is incremented, a protocol that all members
+ * support is selected, and the responses are sent; the leader's includes all members' metadata. A
+ * previously empty group waits for the initial delay, so that consumers that start together
+ * rebalance only once. Owned by its group.
  */
 final class Rebalance {
-  /** Members choose their rebalance timeouts, and may say 0. */
+  /**
+   * The minimum wait for static members to rejoin, because clients may set a rebalance timeout of
+   * 0.
+   */
   private static final int MIN_WAIT_MS = 100;
 
   private final Standing group;
@@ -24,7 +27,7 @@ final class Rebalance {
   }
 
   /**
-   * Whoever is a member must join again; a rebalance under way goes on with whoever came or left.
+   * Starts a rebalance. If one is already in its join phase, only checks whether it can complete.
    */
   void start(long nowMs, Effects out) {
     if (group.state == GroupState.PREPARING_REBALANCE) {
@@ -44,7 +47,7 @@ final class Rebalance {
     endJoinsIfComplete(nowMs, out);
   }
 
-  /** A member is gone, whatever it still waits for; the others share what it had. */
+  /** Removes a member, fails its waiting requests and rebalances the group. */
   void goOnWithout(Member member, long nowMs, Effects out) {
     group.members.dismiss(member, ErrorCode.UNKNOWN_MEMBER_ID, out);
     group.members.remove(member);
@@ -59,14 +62,17 @@ final class Rebalance {
     }
   }
 
-  /** Answer the joins if all are here. */
+  /** Completes the join phase if all members have joined. */
   void endJoinsIfComplete(long nowMs, Effects out) {
     if (!group.phase.isGathering() && group.promisedIds.isEmpty() && group.members.allJoined()) {
       endJoins(nowMs, out);
     }
   }
 
-  /** Answer the joins that are here; members that did not join are out, but for static ones. */
+  /**
+   * Completes the join phase and sends the JoinGroup responses. Removes dynamic members that did
+   * not rejoin.
+   */
   void endJoins(long nowMs, Effects out) {
     for (Member member : group.members.copy()) {
       if (member.join == null && !member.isStatic()) {
@@ -75,7 +81,7 @@ final class Rebalance {
     }
     Member leader = group.members.joinedLeader(group.leaderId);
     if (leader == null && !group.members.isEmpty()) {
-      // All are static, and none is back yet.
+      // Only static members remain and none has rejoined, so keep waiting.
       group.phase.start(nowMs, Math.max(MIN_WAIT_MS, group.members.longestRebalanceTimeoutMs()));
       group.wakeBy(group.phase.endsMs());
       return;

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a classic group stands: its state and generation, its members, and what they agreed on. The
- * group's phases share it; it decides nothing. Owned by its group.
+ * The mutable state of a classic group: its state, generation, members, protocol and leader. Shared
+ * by the join and sync phases, which make the decisions. Owned by its group.
  */
 final class Standing {
   final String id;
@@ -27,12 +27,12 @@ final class Standing {
   @Nullable String leaderId;
 
   /**
-   * Takes out of the log what a group of another kind may have left there under this name; empty
-   * once it is gone.
+   * Tombstones for records that a group of another type may have left under this group id; empty
+   * once they are written.
    */
   List<CoordinatorRecord> leftovers = List.of();
 
-  /** Never later than the first thing due. */
+  /** The next timer deadline, never later than the earliest pending timeout. */
   long wakeAtMs = Long.MAX_VALUE;
 
   Standing(String id, int initialRebalanceDelayMs, long nowMs) {
@@ -57,8 +57,8 @@ final class Standing {
   }
 
   /**
-   * End every sync that waits, and with it the assignments that they waited for. Who waited could
-   * send no heartbeat, so its session begins anew.
+   * Fails all waiting SyncGroup requests and resets the assignments. Renews the sessions of the
+   * waiting members, because they could not send heartbeats.
    */
   void endSyncs(ErrorCode error, long nowMs, Effects out) {
     for (Member member : members.all()) {
@@ -72,7 +72,7 @@ final class Standing {
     }
   }
 
-  /** The answer to a join that succeeded. */
+  /** Returns the successful JoinGroup result for a member. */
   JoinResult joined(Member member) {
     List<JoinResult.JoinedMember> everyone =
         member.id.equals(leaderId) ? members.forLeader(protocolName) : List.of();
@@ -88,10 +88,11 @@ final class Standing {
   }
 
   /**
-   * Write the group down, and with it, until that has succeeded, that there is no other.
+   * Writes the group's record, preceded by any pending tombstones.
    *
-   * @param assignments what is about to be assigned, by member id
-   * @param whenCommitted told also when there was no use in going on, since the group has moved on
+   * @param assignments the new assignments by member id
+   * @param whenCommitted also called if the write stops early because the generation changed or the
+   *     group died
    */
   void store(Map<String, Bytes> assignments, Effects.Committed whenCommitted, Effects out) {
     List<CoordinatorRecord> records = new ArrayList<>(leftovers);
@@ -124,9 +125,9 @@ final class Standing {
   }
 
   /**
-   * As the group is stored.
+   * Returns the group in its stored form.
    *
-   * @param assignments what is about to be assigned, by member id
+   * @param assignments the new assignments by member id
    */
   GroupSnapshot snapshot(Map<String, Bytes> assignments) {
     return new GroupSnapshot(

@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which topics the members of a group of consumers read, as their subscriptions say. */
+/** Extracts the subscribed topics from the member metadata of a classic consumer group. */
 final class Subscriptions {
   private static final Codecs CODECS = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
 
   private Subscriptions() {}
 
   /**
-   * The topics of all members, or null when the group is not one of consumers or a subscription
-   * cannot be read.
+   * Returns the topics of all members, or null if the protocol type is not "consumer" or a
+   * subscription cannot be parsed.
    */
   static @Nullable Set<String> topicsOf(GroupSnapshot group) {
     if (!group.protocolType().equals("consumer")) {
@@ -36,7 +36,10 @@ final class Subscriptions {
     return topics;
   }
 
-  /** All versions start as the first does; some clients name a later one and send no more. */
+  /**
+   * Parses a subscription as version 0, a prefix of all versions. Some clients declare a later
+   * version but send only the version 0 fields.
+   */
   private static @Nullable List<String> topicsOf(ByteBuffer subscription) {
     if (subscription.remaining() < Short.BYTES) {
       return null;

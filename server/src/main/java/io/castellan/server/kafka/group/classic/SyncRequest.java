@@ -5,11 +5,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member asks for its assignment; the leader brings everyone's.
+ * A SyncGroup request, independent of its version.
  *
- * @param protocolType as the member believes, null when its version does not say (KIP-559)
- * @param protocolName likewise
- * @param assignments by member id; empty but for the leader
+ * @param protocolType the protocol type that the member expects; null in versions before KIP-559
+ * @param protocolName the protocol name that the member expects; null in versions before KIP-559
+ * @param assignments the assignments by member id; empty unless the sender is the leader
  */
 public record SyncRequest(
     String memberId,
@@ -20,8 +20,8 @@ public record SyncRequest(
     Map<String, Bytes> assignments) {
 
   /**
-   * Whether the member believes in the protocol that the group has (KIP-559); a member that does
-   * not say does.
+   * Returns whether the request's protocol type and name match the group's (KIP-559). Null values
+   * always match.
    */
   public boolean agreesWith(String groupsType, @Nullable String groupsName) {
     return (protocolType == null || protocolType.equals(groupsType))

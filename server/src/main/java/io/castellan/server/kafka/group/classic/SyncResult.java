@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a sync: the member's assignment, empty with an error. */
+/** The result of a SyncGroup request. The assignment is empty on error. */
 public record SyncResult(
     ErrorCode error,
     @Nullable String protocolType,
     @Nullable String protocolName,
     Bytes assignment) {
 
-  /** A refusal. */
+  /** Returns an error result. */
   public static SyncResult refused(ErrorCode error) {
     return new SyncResult(error, null, null, Bytes.EMPTY);
   }

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The sync phase of a rebalance: everyone's sync is held until the leader's brings the assignment;
- * it is stored, then the syncs are answered. Owned by its group.
+ * The sync phase of a classic rebalance. SyncGroup requests wait until the leader's assignment has
+ * arrived and been stored. Owned by its group.
  */
 final class Syncs {
   private final Standing group;
@@ -20,7 +20,7 @@ final class Syncs {
     this.rebalance = rebalance;
   }
 
-  /** A member asks for its assignment; it is answered when the leader's is stored. */
+  /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
   void sync(SyncRequest request, Consumer<SyncResult> answer, long nowMs, Effects out) {
     ErrorCode refusal = checkSync(request);
     Member member = group.members.get(request.memberId());

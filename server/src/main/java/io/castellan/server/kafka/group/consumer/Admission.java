@@ -5,10 +5,10 @@ import io.castellan.server.kafka.group.base.TopicIdPartition;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a member is who it says, and knows what it must. */
+/** Validates the assignor, member identity and member epoch of a consumer group heartbeat. */
 record Admission(ConsumerTables tables, ConsumerRules rules) {
 
-  /** Null when a heartbeat is let in. */
+  /** Returns the error response, or null if the heartbeat is valid. */
   @Nullable HeartbeatResult refuse(HeartbeatRequest request) {
     if (rules.assignor(request.assignor()) == null) {
       return HeartbeatResult.refused(
@@ -68,12 +68,15 @@ record Admission(ConsumerTables tables, ConsumerRules rules) {
                 + " member.");
   }
 
-  /** Where no group may migrate, the protocols do not mix, as in stock 4.4. */
+  /**
+   * Returns whether classic members may join. With migration disabled, the protocols cannot be
+   * mixed, as in Apache Kafka 4.4.
+   */
   boolean takesClassicMembers() {
     return rules.migration() != ConsumerRules.Migration.DISABLED || tables.members.isEmpty();
   }
 
-  /** Whether there is room for one more. */
+  /** Returns the error response if the group is full, or null. */
   @Nullable HeartbeatResult refuseNewcomer() {
     return tables.members.rows().size() < rules.maxMembers()
         ? null
@@ -96,12 +99,12 @@ record Admission(ConsumerTables tables, ConsumerRules rules) {
             + memberId
             + " with instance id "
             + instanceId
-            + " was fenced by another one.");
+            + " was fenced by another member.");
   }
 
   /**
-   * A member brings the epoch that it was given last; or the one before, if the answer was lost: it
-   * then has nothing but what it had and still has.
+   * Validates the member epoch. The previous epoch is also accepted, in case a response was lost,
+   * if the member owns only partitions that are still assigned to it.
    */
   private static @Nullable HeartbeatResult refuseEpoch(
       CurrentAssignment now, String memberId, int epoch, @Nullable Set<TopicIdPartition> owned) {

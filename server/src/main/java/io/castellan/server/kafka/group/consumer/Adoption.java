@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classic group becomes a consumer group while it lives: its members keep what they have, and
- * their generation is their epoch.
+ * Upgrades a classic group to a consumer group online. Members keep their partitions, and the
+ * generation becomes their member epoch.
  */
 final class Adoption implements Turn {
   private final ConsumerTables tables;
@@ -43,9 +43,11 @@ final class Adoption implements Turn {
   }
 
   /**
-   * @param whenRefused puts the classic group back
-   * @return null when what the members told each other cannot be read, or is not for the eyes of a
-   *     coordinator: assignors that add data of their own cannot be replaced
+   * Creates the upgrade operation for a classic group.
+   *
+   * @param whenRefused restores the classic group
+   * @return null if a subscription or assignment cannot be parsed, or if an assignment has user
+   *     data, because such an assignor cannot be replaced by a server-side one
    */
   static @Nullable Adoption of(
       GroupSnapshot group,
@@ -55,7 +57,8 @@ final class Adoption implements Turn {
     Map<String, MemberMetadata> members = new HashMap<>();
     ClassicOwners owners = new ClassicOwners();
     String protocolName = group.protocolName();
-    if (protocolName != null) { // else nobody has anything yet, and all are told to join again
+    if (protocolName != null) {
+      // otherwise no member has an assignment yet, and all must rejoin
       for (GroupSnapshot.StoredMember member : group.members()) {
         ConsumerProtocol.Subscription reads = EmbeddedProtocol.subscription(member.subscription());
         ConsumerProtocol.Assignment has = EmbeddedProtocol.assignment(member.assignment());

@@ -12,15 +12,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member joins by JoinGroup. It is answered at once, without waiting for the others: that it
- * follows some leader, who will have assigned when it asks by SyncGroup.
+ * Handles a JoinGroup request to a consumer group. The response does not wait for other members. It
+ * makes the member a follower, which then gets its assignment with SyncGroup.
  */
 final class ClassicJoin implements Turn {
   private final ConsumerGroup group;
   private final ConsumerTables tables;
   private final JoinRequest request;
 
-  /** Its own; a new one for a member that brought none. */
+  /** The member's id; newly generated if the request had none. */
   private final String memberId;
 
   private final ConsumerProtocol.Subscription subscription;
@@ -103,7 +103,8 @@ final class ClassicJoin implements Turn {
             EmbeddedProtocol.byId(subscription.ownedPartitions(), group.image()),
             rereads);
     group.patience.heardOf(memberId, nowMs + request.sessionTimeoutMs());
-    group.patience.expect(memberId, nowMs + request.rebalanceTimeoutMs()); // to sync
+    // deadline for its SyncGroup
+    group.patience.expect(memberId, nowMs + request.rebalanceTimeoutMs());
     answers.answer(
         to,
         new JoinResult(

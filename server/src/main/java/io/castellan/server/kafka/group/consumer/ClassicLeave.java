@@ -6,7 +6,10 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member leaves by LeaveGroup; an admin removes a static one by its instance id alone. */
+/**
+ * Handles a LeaveGroup request to a consumer group. An admin can identify a static member by its
+ * instance id alone.
+ */
 final class ClassicLeave implements Turn {
   private final ConsumerGroup group;
   private final String memberId;

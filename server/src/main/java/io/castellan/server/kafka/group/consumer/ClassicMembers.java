@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members of a consumer group that speak the classic protocol, so that a group can change its
- * clients one after another. To them the group looks like a classic one with a leader that they
- * never see: their generation is their member epoch, and a step towards the target is a rebalance,
- * which concerns nobody else. Owned by the group.
+ * Serves classic protocol members of a consumer group, so that clients can be upgraded one at a
+ * time. To them the group looks like a classic group in which they are never the leader. Their
+ * generation is their member epoch, and each reconciliation step is a rebalance that involves only
+ * that member. Owned by the group.
  */
 public final class ClassicMembers {
   private static final int MAX_METADATA_BYTES = 512 * 1024;
@@ -31,9 +31,9 @@ public final class ClassicMembers {
   }
 
   /**
-   * JoinGroup; answered without waiting for others.
+   * Handles a JoinGroup request without waiting for other members.
    *
-   * @param newId for a member that brings none; null if it can have none
+   * @param newId the id to use if the request has none; null if no id could be generated
    */
   public void join(
       JoinRequest request,
@@ -53,7 +53,7 @@ public final class ClassicMembers {
             : null;
     if (request.protocols().stream().mapToLong(one -> one.metadata().size()).sum()
         > MAX_METADATA_BYTES) {
-      // It would be a record that cannot be stored, and with it what others said.
+      // The member's record would be too large to append, which would fail the whole batch.
       out.answer(answer, JoinResult.refused(ErrorCode.UNKNOWN_SERVER_ERROR, request.memberId()));
     } else if (subscription == null) {
       out.answer(
@@ -65,7 +65,7 @@ public final class ClassicMembers {
     }
   }
 
-  /** Whether a strategy is offered that all members of the classic protocol know. */
+  /** Returns whether the request has a protocol that all other classic members support. */
   boolean canSpeakWith(JoinRequest request) {
     MemberMetadata.Classic itself = classic(request.memberId());
     Set<String> itsOwn = itself == null ? Set.of() : itself.strategies();
@@ -79,7 +79,10 @@ public final class ClassicMembers {
     return false;
   }
 
-  /** SyncGroup: what the member has come to when it joined. */
+  /**
+   * Handles a SyncGroup request, returning the assignment that was reconciled when the member
+   * joined.
+   */
   public SyncResult sync(SyncRequest request, long nowMs) {
     ErrorCode wrong = check(request.memberId(), request.instanceId(), request.generation());
     MemberMetadata.Classic classic = classic(request.memberId());
@@ -104,7 +107,10 @@ public final class ClassicMembers {
         EmbeddedProtocol.assignment(current.has().keySet(), protocol.metadata(), group.image()));
   }
 
-  /** Heartbeat: a member is told to join again when its next step is possible. */
+  /**
+   * Handles a Heartbeat request. Returns REBALANCE_IN_PROGRESS when the member can take its next
+   * reconciliation step.
+   */
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int generation, long nowMs) {
     ErrorCode wrong = check(memberId, instanceId, generation);
@@ -123,7 +129,7 @@ public final class ClassicMembers {
     return ErrorCode.NONE;
   }
 
-  /** LeaveGroup, for one member. */
+  /** Handles one member of a LeaveGroup request. */
   public void leave(
       String memberId,
       @Nullable String instanceId,

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who reads what in a classic group, as far as its coordinator can tell. That is not only what the
- * members were assigned: a cooperative one (KIP-429) goes on reading through a rebalance, when the
- * last assignment holds no more and the next one is not there yet, and until it has heard of an
- * assignment that takes something from it. It says what it has whenever it joins.
+ * Infers partition ownership in a classic group that is being upgraded. Assignments alone are not
+ * enough: a cooperative member (KIP-429) keeps consuming during a rebalance, until it receives an
+ * assignment that revokes the partition. Such a member reports its owned partitions in every
+ * JoinGroup.
  */
 final class ClassicOwners {
   private record Owner(String memberId, int generation) {}
@@ -18,10 +18,10 @@ final class ClassicOwners {
   private final Map<TopicIdPartition, Owner> owners = new HashMap<>();
 
   /**
-   * A member has partitions. Those that another one got in the same or a later generation are that
-   * one's.
+   * Records a member's partitions, except those that another member got in the same or a later
+   * generation.
    *
-   * @param generation in which it got them; -1 unknown
+   * @param generation the generation in which the member got them; -1 if unknown
    */
   void add(String memberId, int generation, Set<TopicIdPartition> partitions) {
     Owner owner = new Owner(memberId, generation);
@@ -31,7 +31,7 @@ final class ClassicOwners {
     }
   }
 
-  /** What each member has; who has nothing is not in it. */
+  /** Returns the owned partitions by member id, omitting members that own none. */
   Map<String, Set<TopicIdPartition>> byMember() {
     Map<String, Set<TopicIdPartition>> byMember = new HashMap<>();
     owners.forEach(

@@ -21,10 +21,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group of the protocol of KIP-848. Owned by its shard's lane.
+ * A consumer group (KIP-848). Owned by its shard's lane.
  *
- * <p>Invariants: a partition has one holder at most; nobody is told of what is not in the log; a
- * member's epoch is never beyond the target's, nor that beyond the group's.
+ * <p>Invariants: a partition has at most one owner; no response exposes state that is not committed
+ * to the log; member epoch &lt;= assignment epoch &lt;= group epoch.
  */
 public final class ConsumerGroup implements ModernGroup {
   final ConsumerTables tables;
@@ -41,13 +41,10 @@ public final class ConsumerGroup implements ModernGroup {
   private final Migration migration;
   private final OffsetRules offsets;
 
-  /** Whether changes could not be stored since members were last looked at for that. */
+  /** Whether a write was rolled back since the member timeouts were last checked. */
   private boolean undone;
 
-  /**
-   * @param id the group's name
-   * @param seat its place in the shard
-   */
+  /** Creates an empty group. */
   public ConsumerGroup(String id, Surroundings around, Seat seat) {
     this.id = id;
     this.around = around;
@@ -69,7 +66,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   private void onWritten(long nowMs, Effects out) {
-    if (undone) { // whoever was let go is a member again
+    if (undone) { // the rollback restored removed members, which need a timeout again
       undone = false;
       tables.members.rows().keySet().forEach(memberId -> patience.retry(memberId, nowMs));
     }
@@ -83,7 +80,7 @@ public final class ConsumerGroup implements ModernGroup {
     targets.update(nowMs);
   }
 
-  /** A member joins, is alive or leaves; it is answered when what that changes is in the log. */
+  /** Handles a ConsumerGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
       HeartbeatRequest request, Consumer<HeartbeatResult> answer, long nowMs, Effects out) {
     if (request.epoch() < 0) {
@@ -91,21 +88,21 @@ public final class ConsumerGroup implements ModernGroup {
       return;
     }
     if (tables.members.get(request.memberId()) != null) {
-      // However long the log takes to write: the member is not silent.
+      // Renew the session now, so that a slow log write cannot expire the member.
       patience.heardOf(request.memberId(), nowMs + times().sessionTimeoutMs());
     }
     journal.take(new Heartbeat(this, request, answer), nowMs, out);
   }
 
-  /** Topics were looked up for {@link TopicSearch#search}. */
+  /** Applies the result of {@link TopicSearch#search}. */
   public void onTopicsFound(Map<String, List<String>> topicsByRegex, long nowMs, Effects out) {
     journal.take(regexes.found(topicsByRegex), nowMs, out);
   }
 
   /**
-   * Show the group as the log has it.
+   * Describes the group's committed state.
    *
-   * @param refused told instead why this broker cannot say
+   * @param refused called instead if the coordinator cannot describe the group
    */
   public void describe(
       Consumer<Description> answer, Consumer<ErrorCode> refused, long nowMs, Effects out) {
@@ -131,12 +128,12 @@ public final class ConsumerGroup implements ModernGroup {
         out);
   }
 
-  /** Its members that speak the classic protocol. */
+  /** Returns the entry point for requests from classic protocol members. */
   public ClassicMembers classics() {
     return classics;
   }
 
-  // ---- what turns do ----
+  // ---- used by operations ----
 
   void take(Turn turn, long nowMs, Effects out) {
     journal.take(turn, nowMs, out);
@@ -146,7 +143,7 @@ public final class ConsumerGroup implements ModernGroup {
     return around.cluster().get();
   }
 
-  /** A static member is back under another id: what it had is its own again. */
+  /** Moves a static member's metadata and assignment to its new member id. */
   void takePlace(String previous, String memberId) {
     MemberMetadata metadata = tables.members.get(previous);
     if (metadata != null) {
@@ -160,7 +157,7 @@ public final class ConsumerGroup implements ModernGroup {
     }
   }
 
-  /** A member takes its next step. */
+  /** Advances a member by one reconciliation step and returns its new assignment. */
   CurrentAssignment step(
       String memberId,
       MemberMetadata member,
@@ -183,7 +180,7 @@ public final class ConsumerGroup implements ModernGroup {
     targets.onChange();
   }
 
-  /** The last changes could not be stored; said by each turn of the batch. */
+  /** Called by each operation of a batch whose write failed and was rolled back. */
   void onUndone() {
     targets.onUndone();
     undone = true;
@@ -193,12 +190,12 @@ public final class ConsumerGroup implements ModernGroup {
     return around.times().of(id);
   }
 
-  /** See {@link Journal#isCertain}. */
+  /** Returns whether the log matches the in-memory state; see {@link Journal#isCertain}. */
   boolean isCertain() {
     return journal.isCertain();
   }
 
-  // ---- as the shard sees it ----
+  // ---- Group interface ----
 
   @Override
   public String id() {
@@ -249,8 +246,9 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /**
-   * Of a group without members since the last one left, as in the classic protocol: stock counts
-   * from the commit, and forgets at once how far a group had read that comes back after a pause.
+   * Returns the retention rule. For an empty group, retention starts when the last member left, as
+   * in a classic group. Apache Kafka starts it at the commit, which immediately expires old offsets
+   * of a group that pauses.
    */
   @Override
   public Retention retention() {
@@ -272,7 +270,7 @@ public final class ConsumerGroup implements ModernGroup {
     return offsets.checkFetch(memberId, memberEpoch);
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   @Override
   public void load(short keyVersion, String name, @Nullable ByteBuf value) {
@@ -299,7 +297,10 @@ public final class ConsumerGroup implements ModernGroup {
     startSessions(nowMs);
   }
 
-  /** Nobody was silent yet. */
+  /**
+   * Starts a full session timeout for every member, and the rebalance timeout for members with
+   * unrevoked partitions.
+   */
   void startSessions(long nowMs) {
     tables
         .members
@@ -326,11 +327,11 @@ public final class ConsumerGroup implements ModernGroup {
     return journal.tombstones(tables.tombstones());
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {
-    // While the log is written, its end looks at everything anyway.
+    // The assignment timer is not needed during a write, whose completion reschedules it.
     return Math.min(patience.wakeAtMs(), journal.isSettled() ? targets.wakeAtMs() : Long.MAX_VALUE);
   }
 

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a consumer group as stock's records, and back. */
+/** Converts consumer group state to and from Apache Kafka's {@code __consumer_offsets} records. */
 final class ConsumerRecords {
   static final short EPOCH = 3;
   static final short TOPICS_BEFORE_4_1 = 4;
@@ -46,7 +46,10 @@ final class ConsumerRecords {
     return new GroupEpoch(row.epoch(), row.metadataHash());
   }
 
-  /** They are only ever taken out of the log. */
+  /**
+   * Returns the tombstone for the partition metadata record of brokers before 4.1. Castellan never
+   * writes that record.
+   */
   static CoordinatorRecord noOldTopics(String groupId) {
     return RecordForm.record(
         TOPICS_BEFORE_4_1, new ConsumerGroupPartitionMetadataRecord.Key(groupId), 0, null);
@@ -190,7 +193,10 @@ final class ConsumerRecords {
     return topics;
   }
 
-  /** Brokers before 4.2 did not say since when. */
+  /**
+   * Parses partitions with their assignment epochs. Brokers before 4.2 stored no assignment epochs,
+   * so the member epoch is the default.
+   */
   private static Map<TopicIdPartition, Integer> partitions(
       List<ConsumerGroupCurrentMemberAssignmentRecord.Value.TopicPartitions> topics,
       int memberEpoch) {

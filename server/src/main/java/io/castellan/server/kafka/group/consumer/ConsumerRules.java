@@ -6,13 +6,14 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the configuration says about consumer groups.
+ * The broker configs for consumer groups.
  *
  * @param maxMembers {@code group.consumer.max.size}
- * @param assignmentIntervalMs by group {@code consumer.assignment.interval.ms}, or what all have:
- *     no group is assigned anew more often; {@link #BY_SIZE} where nobody has set it
+ * @param assignmentIntervalMs the minimum time between assignor runs, by group id: the group's
+ *     {@code consumer.assignment.interval.ms}, the broker-wide value, or {@link #BY_SIZE} if
+ *     neither is set
  * @param regexRefreshMs {@code group.consumer.regex.refresh.interval.ms}
- * @param assignors {@code group.consumer.assignors}; the first is for members that ask for none
+ * @param assignors {@code group.consumer.assignors}; the first is the default
  * @param migration {@code group.consumer.migration.policy}
  */
 public record ConsumerRules(
@@ -21,18 +22,21 @@ public record ConsumerRules(
     int regexRefreshMs,
     List<Assignor> assignors,
     Migration migration) {
-  /** Small groups do not wait, large ones up to a second. */
+  /** Selects an assignment interval of one millisecond per member, up to one second. */
   public static final int BY_SIZE = -1;
 
-  /** Whether a group may change its protocol while it lives. */
+  /**
+   * The directions in which a non-empty group may migrate between the classic and consumer
+   * protocols.
+   */
   public enum Migration {
-    /** It must be empty. */
+    /** Only an empty group can change its protocol. */
     DISABLED(false, false),
-    /** From the classic protocol to the new one. */
+    /** Allows migration from the classic protocol to the consumer protocol. */
     UPGRADE(true, false),
-    /** From the new protocol to the classic one. */
+    /** Allows migration from the consumer protocol to the classic protocol. */
     DOWNGRADE(false, true),
-    /** Both ways. */
+    /** Allows both upgrade and downgrade. */
     BIDIRECTIONAL(true, true);
 
     private final boolean up;
@@ -43,18 +47,21 @@ public record ConsumerRules(
       this.down = down;
     }
 
-    /** Whether members of the new protocol may come to a classic group. */
+    /** Returns whether a consumer protocol member may join a non-empty classic group. */
     public boolean allowsUpgrade() {
       return up;
     }
 
-    /** Whether a group goes back when its last member of the new protocol leaves. */
+    /** Returns whether a group is downgraded when its last consumer protocol member leaves. */
     public boolean allowsDowngrade() {
       return down;
     }
   }
 
-  /** The assignor of a name; the first one for null. Null when there is none of the name. */
+  /**
+   * Returns the assignor with the given name, the default assignor for a null name, or null if the
+   * name is unknown.
+   */
   @Nullable Assignor assignor(@Nullable String name) {
     if (name == null) {
       return assignors.get(0);

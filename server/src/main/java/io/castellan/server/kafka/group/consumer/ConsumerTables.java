@@ -22,9 +22,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All that the log knows of a consumer group. Owned by its group. */
+/** The persistent state of a consumer group. Owned by its group. */
 final class ConsumerTables {
-  /** Of a group whose members have not read anything yet, as in stock. */
+  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
   static final GroupEpoch FIRST_EPOCH = new GroupEpoch(1, 0);
 
   static final TargetEpoch FIRST_TARGET = new TargetEpoch(1, 0);
@@ -32,7 +32,7 @@ final class ConsumerTables {
   final Roster roster = new Roster();
   final RecordCell<GroupEpoch> epoch;
 
-  /** Whether a broker before 4.1 left its topics in the log. */
+  /** Whether the log has a partition metadata record written by a broker before 4.1. */
   final RecordCell<Boolean> oldTopics;
 
   final RecordTable<String, MemberMetadata> members;
@@ -73,14 +73,17 @@ final class ConsumerTables {
     return target == null ? Set.of() : target;
   }
 
-  /** Stock cannot load a log in which a member's own row goes before the others. */
+  /**
+   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
+   * any other order.
+   */
   void removeMember(String memberId) {
     currents.remove(memberId);
     targets.remove(memberId);
     members.remove(memberId);
   }
 
-  /** Everything that members may read now, by name. */
+  /** Returns the names of all topics subscribed to by name or by resolved regular expression. */
   Set<String> topics() {
     Set<String> topics = new TreeSet<>(roster.topics());
     for (String regex : roster.regexes()) {
@@ -92,7 +95,7 @@ final class ConsumerTables {
     return topics;
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   void load(short keyVersion, String name, @Nullable ByteBuf value) {
     switch (keyVersion) {
@@ -128,7 +131,8 @@ final class ConsumerTables {
               name,
               read(
                   value, ConsumerGroupRegularExpressionRecord.Value.class, ConsumerRecords::regex));
-      default -> throw new IllegalArgumentException("key version: " + keyVersion);
+      default ->
+          throw new IllegalArgumentException("Unknown consumer group record type " + keyVersion);
     }
   }
 
@@ -147,7 +151,7 @@ final class ConsumerTables {
         && regexes.isEmpty();
   }
 
-  /** Everything as the log has it, but for what only older brokers write. */
+  /** Returns the records of all rows, except the legacy partition metadata. */
   List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>(epoch.records());
     records.addAll(members.records());
@@ -158,7 +162,7 @@ final class ConsumerTables {
     return records;
   }
 
-  /** What takes everything out of the log, in an order that stock can load. */
+  /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
   List<CoordinatorRecord> tombstones() {
     List<CoordinatorRecord> gone = new ArrayList<>();
     currents.rows().keySet().forEach(id -> gone.add(currents.tombstone(id)));

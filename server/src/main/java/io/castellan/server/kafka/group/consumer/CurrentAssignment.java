@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a member has now.
+ * The current assignment of a consumer group member.
  *
- * @param epoch the one that it is expected to bring; -2 while a static member is away
- * @param previousEpoch which it may bring instead, if the last answer was lost
- * @param has its partitions, each with the epoch in which it got it
- * @param revoking what it has to give up, likewise
+ * @param epoch the member epoch; -2 while a static member has temporarily left
+ * @param previousEpoch the previous member epoch, accepted if the last response was lost
+ * @param has the assigned partitions, each with its assignment epoch
+ * @param revoking the partitions pending revocation, each with its assignment epoch
  */
 record CurrentAssignment(
     int epoch,
@@ -19,31 +19,40 @@ record CurrentAssignment(
     MemberState state,
     Map<TopicIdPartition, Integer> has,
     Map<TopicIdPartition, Integer> revoking) {
-  /** The epoch of a static member that is away and will be back. */
+  /** The member epoch of a static member that has left temporarily. */
   static final int AWAY = -2;
 
-  /** Of a member that has just come. */
+  /** The assignment of a new member. */
   static final CurrentAssignment NONE =
       new CurrentAssignment(0, 0, MemberState.STABLE, Map.of(), Map.of());
 
-  /** Whether somebody else may not have a partition yet. */
+  /**
+   * Returns whether the partition is assigned or pending revocation, and so unavailable to other
+   * members.
+   */
   boolean holds(TopicIdPartition partition) {
     return has.containsKey(partition) || revoking.containsKey(partition);
   }
 
-  /** The epoch in which the member got a partition; -1 if it has not. */
+  /**
+   * Returns the epoch at which the partition was assigned to the member; -1 if the member does not
+   * hold it.
+   */
   int epochOf(TopicIdPartition partition) {
     Integer since = has.getOrDefault(partition, revoking.get(partition));
     return since == null ? -1 : since;
   }
 
-  /** The same partitions for a static member that is away, or has come back under a new id. */
+  /**
+   * Returns the same assigned partitions at a new epoch, for a static member that leaves
+   * temporarily or rejoins.
+   */
   CurrentAssignment at(int newEpoch) {
     return new CurrentAssignment(
         newEpoch, newEpoch == AWAY ? epoch : newEpoch, MemberState.STABLE, has, Map.of());
   }
 
-  /** Everything that it may still read. */
+  /** Returns the assigned partitions together with those pending revocation. */
   Set<TopicIdPartition> held() {
     Map<TopicIdPartition, Integer> all = new HashMap<>(has);
     all.putAll(revoking);

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member leaves by itself; a static one may say that it will be back. */
+/** Handles a heartbeat that leaves a consumer group. A static member may leave temporarily. */
 final class Departure implements Turn {
   private final ConsumerGroup group;
   private final HeartbeatRequest request;
@@ -29,7 +29,7 @@ final class Departure implements Turn {
     } else if (instanceId != null && !holder.equals(memberId)) {
       refusal = Admission.fenced(memberId, instanceId);
     } else if (request.epoch() == CurrentAssignment.AWAY) {
-      // Its session goes on: what it has is kept for it until then.
+      // The session keeps running, and the assignment is reserved until it expires.
       CurrentAssignment now = group.tables.current(memberId);
       group.tables.currents.put(memberId, now.at(CurrentAssignment.AWAY));
     } else {
@@ -40,7 +40,7 @@ final class Departure implements Turn {
   @Override
   public void answer(long nowMs, Effects answers) {
     if (refusal == null) {
-      group.patience.done(request.memberId()); // what it was to give up, it has
+      group.patience.done(request.memberId()); // leaving completes any pending revocation
     }
     answers.answer(
         to, refusal != null ? refusal : HeartbeatResult.left(request.memberId(), request.epoch()));

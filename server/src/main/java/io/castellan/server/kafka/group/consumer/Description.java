@@ -6,25 +6,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group as an admin sees it.
+ * A consumer group as ConsumerGroupDescribe reports it.
  *
- * @param state "Stable"
- * @param epoch of the group
- * @param targetEpoch for which partitions were assigned
- * @param assignor by whom
+ * @param state the group state, such as "Stable"
+ * @param epoch the group epoch
+ * @param targetEpoch the assignment epoch
+ * @param assignor the name of the selected assignor
  */
 public record Description(
     String state, int epoch, int targetEpoch, String assignor, List<Member> members) {
 
   /**
-   * One member.
+   * A described member.
    *
-   * @param epoch the epoch that it has reached
-   * @param topics what it reads by name
-   * @param regex what it reads by a regular expression; empty for nothing
-   * @param has what it has now
-   * @param target what it shall have in the end
-   * @param classic whether it speaks the classic protocol
+   * @param epoch the member epoch
+   * @param topics the subscribed topic names
+   * @param regex the subscribed regular expression; empty if there is none
+   * @param has the current assignment
+   * @param target the target assignment
+   * @param classic whether the member uses the classic protocol
    */
   public record Member(
       String memberId,
@@ -39,7 +39,7 @@ public record Description(
       Set<TopicIdPartition> target,
       boolean classic) {}
 
-  /** All that the tables say, members in order. */
+  /** Builds the description from the group's tables, with members sorted by id. */
   static Description of(ConsumerTables tables, String state, String assignor) {
     List<Member> members =
         tables.members.rows().keySet().stream()

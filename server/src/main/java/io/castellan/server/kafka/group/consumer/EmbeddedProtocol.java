@@ -17,27 +17,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What members of the classic protocol tell each other, read and written in their stead. It names
- * topics, where we know ids.
+ * Reads and writes the embedded consumer protocol (subscriptions and assignments) of classic
+ * members, translating between topic names and topic ids.
  */
 final class EmbeddedProtocol {
   private static final int LAST_VERSION = 3;
 
   private EmbeddedProtocol() {}
 
-  /** What a member wants to read; null when it cannot be read. */
+  /** Parses a subscription; returns null if it is malformed. */
   static ConsumerProtocol.@Nullable Subscription subscription(Bytes metadata) {
     return read(ConsumerProtocol.Subscription.class, metadata);
   }
 
-  /** What a member was given; null when it cannot be read. */
+  /** Parses an assignment; returns null if it is malformed. */
   static ConsumerProtocol.@Nullable Assignment assignment(Bytes assignment) {
     return assignment.size() == 0
         ? new ConsumerProtocol.Assignment(List.of(), null)
         : read(ConsumerProtocol.Assignment.class, assignment);
   }
 
-  /** Later versions start as the last one known does. */
+  /**
+   * Parses a message. An unknown version is read as the latest known one, which is a prefix of it.
+   */
   private static <T extends Record> @Nullable T read(Class<T> type, Bytes bytes) {
     ByteBuf in = bytes.asByteBuf();
     if (in.readableBytes() < Short.BYTES) {
@@ -54,7 +56,7 @@ final class EmbeddedProtocol {
     }
   }
 
-  /** An assignment in the version of a member's subscription. */
+  /** Serializes an assignment in the version of the member's subscription. */
   static Bytes assignment(Set<TopicIdPartition> assigned, Bytes subscription, ClusterImage image) {
     ByteBuf in = subscription.asByteBuf();
     short version = in.readableBytes() < Short.BYTES ? 0 : in.readShort();
@@ -76,7 +78,7 @@ final class EmbeddedProtocol {
             new ConsumerProtocol.Assignment(topics, null)));
   }
 
-  /** The partitions by id; topics that are gone are left out. */
+  /** Converts topic names to topic ids, skipping topics that no longer exist. */
   static Set<TopicIdPartition> byId(
       List<ConsumerProtocol.TopicPartitions> topics, ClusterImage image) {
     Set<TopicIdPartition> partitions = new HashSet<>();

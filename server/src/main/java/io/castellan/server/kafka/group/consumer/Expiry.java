@@ -5,7 +5,7 @@ import io.castellan.server.kafka.group.base.Turn;
 import io.castellan.server.kafka.shard.Effects;
 import java.util.List;
 
-/** Members were silent, or held on to partitions, for too long. */
+/** Removes consumer group members whose session timeout or rebalance timeout has expired. */
 final class Expiry implements Turn {
   private final ConsumerGroup group;
   private final List<String> memberIds;
@@ -18,7 +18,7 @@ final class Expiry implements Turn {
   @Override
   public void change(long nowMs) {
     for (String memberId : memberIds) {
-      // Whoever was heard of while the log was written has time again.
+      // A member that sent a heartbeat while this operation was queued has a new session.
       if (group.patience.isOver(memberId) && group.tables.members.get(memberId) != null) {
         group.remove(memberId);
       }

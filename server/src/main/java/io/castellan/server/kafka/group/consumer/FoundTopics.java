@@ -3,9 +3,9 @@ package io.castellan.server.kafka.group.consumer;
 import java.util.List;
 
 /**
- * The topics that a regular expression stood for.
+ * The topics that a subscribed regular expression resolved to.
  *
- * @param topics by name, in order
- * @param timeMs when that was looked up
+ * @param topics the sorted topic names
+ * @param timeMs the time of the resolution
  */
 record FoundTopics(List<String> topics, long timeMs) {}

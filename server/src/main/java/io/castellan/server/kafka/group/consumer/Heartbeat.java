@@ -11,9 +11,15 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member joins, or is alive: it says what it reads and has, and learns what it shall have. */
+/**
+ * Handles a join or regular heartbeat of a consumer group member: updates its subscription,
+ * reconciles it and returns its assignment.
+ */
 final class Heartbeat implements Turn {
-  /** The least time between two heartbeats of a member that waits for something. */
+  /**
+   * The lower bound of the shortened heartbeat interval for a member that is waiting for
+   * partitions.
+   */
   private static final int HURRY_MS = 200;
 
   private final ConsumerGroup group;
@@ -47,7 +53,7 @@ final class Heartbeat implements Turn {
         group.takePlace(holder, memberId);
       }
     }
-    if (isAway()) { // and back under the same id
+    if (isAway()) { // the static member rejoins with the same member id
       tables.currents.put(memberId, tables.current(memberId).at(0));
     }
     MemberMetadata before = tables.members.get(memberId);
@@ -65,7 +71,7 @@ final class Heartbeat implements Turn {
     return tables.current(request.memberId()).epoch() == CurrentAssignment.AWAY;
   }
 
-  /** What the request leaves out stays as it was. */
+  /** Merges the request into the member's metadata. Omitted fields keep their values. */
   private MemberMetadata merged(@Nullable MemberMetadata before) {
     List<String> topics = request.topics();
     String regex = request.regex();
@@ -88,7 +94,7 @@ final class Heartbeat implements Turn {
   @Override
   public void answer(long nowMs, Effects answers) {
     MemberMetadata member = tables.members.get(request.memberId());
-    // It may have left by a later turn of the batch: a step would bring it back.
+    // A later operation in the batch may have removed the member; reconciling would restore it.
     if (refusal != null || member == null || isAway()) {
       answers.answer(to, refusal != null ? refusal : Admission.unknown(request.memberId()));
       return;
@@ -114,9 +120,10 @@ final class Heartbeat implements Turn {
   }
 
   /**
-   * A member that waits, for partitions of others or for the next assignment, asks again soon: each
-   * step of a rebalance would else take a whole interval. A thousand of them still send no more
-   * than a thousand heartbeats a second.
+   * Returns the heartbeat interval. It is shortened while the member waits for unreleased
+   * partitions or a new target assignment; otherwise each rebalance step would take a full
+   * interval. It grows with the group, so waiting members send about 1,000 heartbeats per second in
+   * total at most.
    */
   private int intervalMs(CurrentAssignment after, MemberTimes times) {
     boolean waits =

@@ -7,17 +7,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member says, whatever the version it said it in.
+ * A ConsumerGroupHeartbeat request, independent of its version.
  *
  * @param memberId never empty
- * @param epoch 0 joins, -1 leaves, -2 leaves for a short time, else the epoch that the member has
- *     reached
- * @param rebalanceTimeoutMs -1 when unchanged
- * @param topics null when unchanged
- * @param regex null when unchanged
- * @param assignor null when unchanged
- * @param owned what it has; null when unchanged
- * @param visible which topics it may see
+ * @param epoch the member epoch, or 0 to join, -1 to leave, -2 to leave temporarily
+ * @param rebalanceTimeoutMs -1 if unchanged
+ * @param topics null if unchanged
+ * @param regex null if unchanged
+ * @param assignor null if unchanged
+ * @param owned the partitions that the member owns; null if unchanged
+ * @param visible tests whether the member may describe a topic
  */
 public record HeartbeatRequest(
     String memberId,
@@ -33,7 +32,10 @@ public record HeartbeatRequest(
     @Nullable Set<TopicIdPartition> owned,
     Predicate<String> visible) {
 
-  /** Whether it says everything, as a member does that does not know what we know. */
+  /**
+   * Returns whether this is a full request, which a member sends when it joins or after an error or
+   * timeout.
+   */
   boolean isFull() {
     return rebalanceTimeoutMs != -1 && (topics != null || regex != null) && owned != null;
   }

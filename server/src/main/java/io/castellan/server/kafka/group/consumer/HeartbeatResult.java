@@ -6,11 +6,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a heartbeat.
+ * The result of a ConsumerGroupHeartbeat request.
  *
- * @param message the error in words; null without one
- * @param epoch the epoch that the member has reached
- * @param assignment what it shall have now; null when unchanged
+ * @param message the error message, or null
+ * @param epoch the member epoch
+ * @param assignment the member's assignment; null if unchanged
  */
 public record HeartbeatResult(
     ErrorCode error,
@@ -20,12 +20,12 @@ public record HeartbeatResult(
     int heartbeatIntervalMs,
     @Nullable Set<TopicIdPartition> assignment) {
 
-  /** A refusal. */
+  /** Returns an error result. */
   public static HeartbeatResult refused(ErrorCode error, @Nullable String message) {
     return new HeartbeatResult(error, message, "", 0, 0, null);
   }
 
-  /** Good-bye. */
+  /** Returns the result for a member that has left the group. */
   static HeartbeatResult left(String memberId, int epoch) {
     return new HeartbeatResult(ErrorCode.NONE, null, memberId, epoch, 0, null);
   }

@@ -7,17 +7,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a member is and what it wants to read.
+ * The identity and subscription of a consumer group member.
  *
- * @param instanceId set for a static member
- * @param rack where it runs; null unknown
- * @param clientId of the request's header
- * @param clientHost the peer's address as it is shown, "/10.0.0.7"
- * @param topics by name, in order
- * @param regex topics by a regular expression; empty for none
- * @param rebalanceTimeoutMs how long it may take to give up partitions
- * @param assignor the assignor that it would like; null for any
- * @param classic null for a member that speaks the new protocol
+ * @param instanceId the group instance id of a static member; otherwise null
+ * @param rack the member's rack; null if unknown
+ * @param clientId the client id from the request header
+ * @param clientHost the client address, such as "/10.0.0.7"
+ * @param topics the subscribed topic names, sorted
+ * @param regex the subscribed regular expression; empty if there is none
+ * @param rebalanceTimeoutMs how long the member may take to revoke partitions
+ * @param assignor the preferred server-side assignor, or null
+ * @param classic null for a member that uses the consumer protocol
  */
 record MemberMetadata(
     @Nullable String instanceId,
@@ -31,21 +31,20 @@ record MemberMetadata(
     @Nullable Classic classic) {
 
   /**
-   * What is known of a member that joined by JoinGroup.
+   * The additional metadata of a member that joined with JoinGroup.
    *
-   * @param protocols what it offers, best first
+   * @param protocols the supported protocols, in order of preference
    */
   record Classic(int sessionTimeoutMs, List<Protocol> protocols) {
-    /** The names of what it offers. */
     Set<String> strategies() {
       return protocols.stream().map(Protocol::name).collect(Collectors.toSet());
     }
   }
 
   /**
-   * Whether it reads the same topics as before.
+   * Returns whether the subscription is unchanged.
    *
-   * @param before null for a new member, which read nothing
+   * @param before null for a new member, which counts as an empty subscription
    */
   boolean readsAs(@Nullable MemberMetadata before) {
     return before == null

@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.group.consumer;
 
-/** How far a member has come towards its target. */
+/** The reconciliation state of a consumer group member. */
 enum MemberState {
-  /** It has what it shall have. */
+  /** The member is fully reconciled with the target assignment of its epoch. */
   STABLE(0),
-  /** It has to give up partitions, and has not said that it has. */
+  /** The member must revoke partitions and has not yet acknowledged that. */
   REVOKING(1),
-  /** It lacks partitions that others have not given up yet. */
+  /** The member is waiting for partitions that their previous owners have not yet revoked. */
   WAITING(2),
-  /** A later release knows more states: the member must start again. */
+  /** A state written by a later release. The member must rejoin. */
   UNKNOWN(127);
 
   private final byte code;
@@ -17,7 +17,7 @@ enum MemberState {
     this.code = (byte) code;
   }
 
-  /** As the log has it. */
+  /** Returns the code stored in the log. */
   byte code() {
     return code;
   }

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group changes its protocol while it lives: from the classic one when the first member of the
- * new one comes, and back when the last has left. Owned by the group.
+ * Migrates a group between protocols online. A classic group is upgraded when the first consumer
+ * protocol member joins, and downgraded when the last one leaves. Owned by the group.
  */
 final class Migration {
   private final ConsumerGroup group;
@@ -35,7 +35,7 @@ final class Migration {
     this.seat = seat;
   }
 
-  /** See {@link ModernGroup#adopt}. */
+  /** Starts an online upgrade; see {@link ModernGroup#adopt}. */
   boolean adopt(Group before, long nowMs, Effects out) {
     if (!(before instanceof ClassicGroup classic)
         || !around.rules().migration().allowsUpgrade()
@@ -59,12 +59,12 @@ final class Migration {
   }
 
   /**
-   * The group could not be taken over: it goes on as it was, and whoever waits here must ask again.
-   * The log may have it as taken over all the same, and is told otherwise.
+   * Restores the classic group after the upgrade write failed, and fails waiting requests so that
+   * clients retry. The upgrade records may have reached the log anyway, so they are tombstoned.
    */
   private void stayClassic(GroupSnapshot stored, long nowMs, Effects out) {
     if (journal.isClosed()) {
-      return; // another coordinator has the group, in whatever form
+      return; // the group has moved to another coordinator
     }
     ClassicGroup classic = around.classics().restore(stored, nowMs);
     seat.leaveTo(classic);
@@ -72,7 +72,7 @@ final class Migration {
     journal.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, out);
   }
 
-  /** Go back to the classic protocol if nobody speaks the new one any more. */
+  /** Downgrades the group to the classic protocol if only classic members remain. */
   void goBackIfAlone(Effects out) {
     int count = tables.members.rows().size();
     if (count == 0
@@ -101,7 +101,9 @@ final class Migration {
         out);
   }
 
-  /** The group in the words of the classic protocol; null when its members have none in common. */
+  /**
+   * Converts the group to a classic group snapshot; returns null if its members share no protocol.
+   */
   private @Nullable GroupSnapshot snapshot() {
     Map<String, MemberMetadata> members = new TreeMap<>(tables.members.rows());
     String protocolName = commonProtocol(members);

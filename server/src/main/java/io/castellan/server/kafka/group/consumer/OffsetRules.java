@@ -11,10 +11,10 @@ import io.castellan.server.kafka.group.base.TopicIdPartition;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Which members may commit and read a group's offsets: those that are up to date. */
+/** Validates the member id and member epoch of offset commits and fetches in a consumer group. */
 record OffsetRules(ConsumerTables tables, Supplier<ClusterImage> cluster) {
 
-  /** See {@link Group#checkCommit}. */
+  /** Validates an offset commit; see {@link Group#checkCommit}. */
   CommitCheck checkCommit(Committer by) {
     if (by.generation() < 0 && tables.members.isEmpty()) {
       return CommitCheck.all(ErrorCode.NONE);
@@ -31,11 +31,11 @@ record OffsetRules(ConsumerTables tables, Supplier<ClusterImage> cluster) {
     if (by.generation() == current.epoch()) {
       return CommitCheck.all(ErrorCode.NONE);
     }
-    // To a producer that does not know the other, it would be the end, not only of its transaction.
+    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
     ErrorCode stale =
         classic || !by.knowsEpochs() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
-    // An epoch may have ended while the commit was on its way: what the member had then and still
-    // has is its own to commit.
+    // The epoch may have been bumped while the commit was in flight. Accept partitions that the
+    // member owned at that epoch and still owns.
     return partition ->
         by.generation() < current.epoch() && isSince(current, partition, by.generation())
             ? ErrorCode.NONE
@@ -51,7 +51,7 @@ record OffsetRules(ConsumerTables tables, Supplier<ClusterImage> cluster) {
     return since >= 0 && since <= epoch;
   }
 
-  /** See {@link Group#checkFetch}. */
+  /** Validates an offset fetch; see {@link Group#checkFetch}. */
   ErrorCode checkFetch(@Nullable String memberId, int memberEpoch) {
     if (memberId == null && memberEpoch < 0) {
       return ErrorCode.NONE;

@@ -6,60 +6,60 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How long a group waits for its members: to be heard of, and to do what they were told, such as to
- * give up partitions. Owned by its group.
+ * The session timeouts and rebalance timeouts of a consumer group's members. Owned by its group.
  */
 final class Patience {
-  /** After which time a member is let go again whose end could not be stored. */
+  /** The delay before retrying the removal of a member after the write failed. */
   private static final int RETRY_MS = 1000;
 
   private final Deadlines sessions = new Deadlines();
   private final Deadlines tasks = new Deadlines();
 
-  /** A member is alive. */
   void heardOf(String memberId, long untilMs) {
     sessions.set(memberId, untilMs);
   }
 
-  /** A member was told to do something. */
+  /** Starts or restarts the time in which a member must revoke partitions, rejoin or sync. */
   void expect(String memberId, long untilMs) {
     tasks.set(memberId, untilMs);
   }
 
-  /** A member was told to do something, perhaps again: its time runs already. */
+  /** Starts the rebalance timeout unless it is already running. */
   void remind(String memberId, long untilMs) {
     tasks.setIfNone(memberId, untilMs);
   }
 
-  /** A member has done what it was told. */
   void done(String memberId) {
     tasks.clear(memberId);
   }
 
-  /** A member has taken a step: it has this long to give up partitions, if it must. */
+  /**
+   * Updates the rebalance timeout after a reconciliation step. It runs only while the member has
+   * unrevoked partitions.
+   */
   void stepped(String memberId, CurrentAssignment before, CurrentAssignment after, long untilMs) {
     if (after.state() != MemberState.REVOKING) {
       done(memberId);
     } else if (!after.equals(before)) {
       expect(memberId, untilMs);
     } else {
-      // Its time was over, but it was heard of before somebody acted on that.
+      // The timeout may have fired, with a heartbeat arriving before the member was removed.
       remind(memberId, untilMs);
     }
   }
 
-  /** A member is gone. */
+  /** Cancels both timeouts of a removed member. */
   void forget(String memberId) {
     sessions.clear(memberId);
     tasks.clear(memberId);
   }
 
-  /** Its end could not be stored. */
+  /** Gives a member a short session if its removal was rolled back and it has none. */
   void retry(String memberId, long nowMs) {
     sessions.setIfNone(memberId, nowMs + RETRY_MS);
   }
 
-  /** Whether a member has no time left. */
+  /** Returns whether the member has no running session. */
   boolean isOver(String memberId) {
     return !sessions.has(memberId);
   }
@@ -68,7 +68,10 @@ final class Patience {
     return Math.min(sessions.wakeAtMs(), tasks.wakeAtMs());
   }
 
-  /** Those whose time is over, unless they are heard of before somebody acts on it. */
+  /**
+   * Returns the members with an expired timeout. A heartbeat that arrives before their removal
+   * still renews the session.
+   */
   List<String> takeDue(long nowMs) {
     Set<String> due = new LinkedHashSet<>(sessions.takeDue(nowMs));
     due.addAll(tasks.takeDue(nowMs));

@@ -9,18 +9,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's next step towards its target (KIP-848): it is first told what to give up; when it has
- * said that it has, it comes to the target's epoch and gets what is free; what others have not
- * given up yet follows when they have.
+ * Computes a member's next step towards its target assignment (KIP-848). The member first revokes
+ * the partitions it must lose. Once it acknowledges that, it moves to the assignment epoch and gets
+ * its free target partitions. The rest follow as their previous owners revoke them.
  *
- * <p>Why a partition never has two readers: a member that is told to give one up holds it until it
- * says that it does not own it any more, and nobody is given what somebody holds.
+ * <p>A partition never has two owners, because a member holds a revoked partition until it reports
+ * that it no longer owns it, and a held partition is never assigned.
  *
- * @param targetEpoch for which the target was computed
- * @param aim what the member shall have in the end; asked for only when there is a step to take, as
- *     at most heartbeats there is none
- * @param owned what it says it has; null when it does not say
- * @param isFree whether nobody else holds a partition
+ * @param targetEpoch the epoch of the target assignment
+ * @param aim supplies the member's target assignment; evaluated lazily, because most heartbeats
+ *     need no step
+ * @param owned the partitions that the member reports owning; null if not reported
+ * @param isFree tests that no other member holds a partition
  */
 record Reconciliation(
     int targetEpoch,
@@ -29,9 +29,9 @@ record Reconciliation(
     Predicate<TopicIdPartition> isFree) {
 
   /**
-   * The member after the step; the same when there is none to take.
+   * Returns the member's next assignment, or the same instance if nothing changes.
    *
-   * @param rereads whether it has just changed what it reads
+   * @param rereads whether the member has just changed its subscription
    */
   CurrentAssignment step(CurrentAssignment now, boolean rereads) {
     return switch (now.state()) {
@@ -80,12 +80,15 @@ record Reconciliation(
             && state == now.state()
             && has.equals(now.has())
             && revoking.equals(now.revoking());
-    // While the epoch stays, so does the one before it: more than one answer may be lost.
+    // Keep the previous epoch while the epoch is unchanged, because several responses may be lost.
     int previous = epoch == now.epoch() ? now.previousEpoch() : now.epoch();
     return same ? now : new CurrentAssignment(epoch, previous, state, has, revoking);
   }
 
-  /** Whether the member may still read one of them: it does unless it says otherwise. */
+  /**
+   * Returns whether the member may still own any of the partitions; true if it reported no owned
+   * partitions field.
+   */
   private boolean owns(Set<TopicIdPartition> partitions) {
     if (owned == null) {
       return true;

@@ -16,23 +16,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The regular expressions that members subscribe by. A new one is looked up at once; some seconds
- * after topics have changed all of a group are, together, so that new topics cost one rebalance.
- * Owned by its group.
+ * Keeps a consumer group's subscribed regular expressions resolved. A new expression is resolved
+ * immediately. After a metadata change all expressions are refreshed together, at most every few
+ * seconds, so that new topics cause a single rebalance. Owned by its group.
  */
 final class Regexes {
-  /** How long topics may change before they are looked at again. */
+  /** The minimum time between refreshes caused by metadata changes. */
   private static final int SETTLE_MS = 10_000;
 
   /**
-   * So many different ones a group may have. Members of a group read alike, but for a while; each
-   * expression costs a look at all topics, and a record of those that it finds.
+   * The maximum number of distinct expressions per group. Members normally share one subscription,
+   * and each expression costs a scan of all topics and a record of the matches.
    */
   private static final int MAX_COUNT = 200;
 
   /**
-   * How long an expression is left alone that a search has not finished though it came first; twice
-   * as long each time.
+   * The backoff for an expression that timed out even though it was resolved first. Doubles on each
+   * timeout.
    */
   private static final int GIVEN_UP_MS = 60_000;
 
@@ -42,10 +42,13 @@ final class Regexes {
   private final String groupId;
   private boolean searching;
 
-  /** What was asked for last and is not answered, in the order of the questions. */
+  /** The expressions of the last resolution request that have no result yet, in request order. */
   private final Set<String> open = new LinkedHashSet<>();
 
-  /** Those that take too long. The others are looked up without them. */
+  /**
+   * The expressions that are too slow to resolve, with their backoff. Other expressions are
+   * resolved without them.
+   */
   private final Map<String, Pause> slow = new HashMap<>();
 
   private @Nullable ClusterImage seen;
@@ -60,7 +63,7 @@ final class Regexes {
     this.around = around;
   }
 
-  /** Null when members may subscribe by an expression. */
+  /** Returns the error response, or null if a member may subscribe with the expression. */
   @Nullable HeartbeatResult refuse(String regex) {
     Set<String> known = tables.roster.regexes();
     if (regex.isEmpty() || known.contains(regex)) {
@@ -69,9 +72,9 @@ final class Regexes {
     if (known.size() >= MAX_COUNT) {
       return HeartbeatResult.refused(
           ErrorCode.INVALID_REGULAR_EXPRESSION,
-          "SubscribedTopicRegex: the members of the group have "
+          "SubscribedTopicRegex is rejected because the group already has the maximum of "
               + known.size()
-              + " different ones already.");
+              + " distinct regular expressions.");
     }
     return around.search().isValid(regex)
         ? null
@@ -80,7 +83,7 @@ final class Regexes {
             "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
   }
 
-  /** Drop what nobody asks for any more. */
+  /** Removes resolved expressions that no member subscribes to any more. */
   void prune() {
     Set<String> dropped = new TreeSet<>(tables.regexes.rows().keySet());
     dropped.removeAll(tables.roster.regexes());
@@ -88,9 +91,9 @@ final class Regexes {
   }
 
   /**
-   * Look topics up if it is time.
+   * Starts a resolution if one is due.
    *
-   * @param visible which of them the member that asks may see
+   * @param visible tests whether the requesting member may describe a topic
    */
   void update(Predicate<String> visible, long nowMs) {
     Set<String> wanted = tables.roster.regexes();
@@ -104,7 +107,8 @@ final class Regexes {
     ClusterImage image = around.cluster().get();
     long agoMs = nowMs - searchedMs;
     if (!open.isEmpty()) {
-      search(List.copyOf(open), visible); // before all are again, or the same ones are always last
+      // finish these before a full refresh, or they could starve
+      search(List.copyOf(open), visible);
     } else if ((image != seen && agoMs >= SETTLE_MS) || agoMs >= around.rules().regexRefreshMs()) {
       seen = image;
       searchedMs = nowMs;
@@ -137,7 +141,10 @@ final class Regexes {
     around.search().search(groupId, List.copyOf(open), visible);
   }
 
-  /** The search was interrupted at the first that is left: the others go before it now. */
+  /**
+   * Records which expressions were resolved. The first unresolved one is where the resolution timed
+   * out, so it moves to the back or is backed off.
+   */
   private void onAnswered(Set<String> answered, long nowMs) {
     open.removeAll(answered);
     slow.keySet().removeAll(answered);
@@ -154,12 +161,12 @@ final class Regexes {
     }
   }
 
-  /** Whether topics are being looked up. */
+  /** Returns whether a resolution is in progress. */
   boolean isBusy() {
     return searching;
   }
 
-  /** What {@link TopicSearch} has found. */
+  /** Returns the operation that applies a result from {@link TopicSearch}. */
   Turn found(Map<String, List<String>> topicsByRegex) {
     return new Turn() {
       @Override

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be told from a group's tables, kept at hand so that a heartbeat need not look at every
- * member: who holds a partition, who has an instance id, what is subscribed to. Owned by its group.
+ * Indexes derived from a consumer group's tables, so that a heartbeat need not scan all members:
+ * partition owners, static members and subscription counts. Owned by its group.
  */
 final class Roster {
   private final Map<TopicIdPartition, String> holders = new HashMap<>();
@@ -70,28 +70,28 @@ final class Roster {
     }
   }
 
-  /** Whether a partition can be given to a member. */
+  /** Returns whether no other member holds the partition. */
   boolean isFree(TopicIdPartition partition, String forMember) {
     String holder = holders.get(partition);
     return holder == null || holder.equals(forMember);
   }
 
-  /** The id of the static member that stands in an instance's place, or null. */
+  /** Returns the member id of the static member with the instance id, or null. */
   @Nullable String memberOf(String instanceId) {
     return idsByInstance.get(instanceId);
   }
 
-  /** What members subscribe to by name, in order. */
+  /** Returns the subscribed topic names, sorted. */
   Set<String> topics() {
     return topics.keySet();
   }
 
-  /** What members subscribe to by a regular expression, in order. */
+  /** Returns the subscribed regular expressions, sorted. */
   Set<String> regexes() {
     return regexes.keySet();
   }
 
-  /** The assignor that most would like; null when nobody asks for one. */
+  /** Returns the assignor that most members prefer; null if no member specifies one. */
   @Nullable String favouriteAssignor() {
     String favourite = null;
     int votes = 0;
@@ -104,12 +104,12 @@ final class Roster {
     return favourite;
   }
 
-  /** How many members that speak the classic protocol offer a strategy. */
+  /** Returns the number of classic members that support a protocol. */
   int countOf(String strategy) {
     return strategies.getOrDefault(strategy, 0);
   }
 
-  /** How many members speak the classic protocol. */
+  /** Returns the number of members that use the classic protocol. */
   int classicCount() {
     return classicCount;
   }

@@ -6,11 +6,11 @@ import io.castellan.server.kafka.group.classic.ClassicGroups;
 import java.util.function.Supplier;
 
 /**
- * What consumer groups stand in.
+ * The configuration and services that consumer groups depend on.
  *
- * @param times how often members are to be heard of
- * @param cluster which topics there are
- * @param classics makes classic groups, for those that go back
+ * @param times looks up session timeouts and heartbeat intervals
+ * @param cluster supplies the current cluster metadata
+ * @param classics creates the classic group on a downgrade
  */
 public record Surroundings(
     ConsumerRules rules,

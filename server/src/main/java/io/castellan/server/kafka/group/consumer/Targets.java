@@ -17,19 +17,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's epoch up with its members and topics, and its target assignment with the epoch.
- * Owned by its group.
+ * Bumps the group epoch when members or topic metadata change, and recomputes the target assignment
+ * for it. Owned by its group.
  *
- * <p>To assign looks at every member, and thousands may join within a second. So it is done once
- * for all turns of a batch, and again only after the configured interval or, where nobody has set
- * one, as many milliseconds as there are members: whoever comes meanwhile is told to ask again
- * soon.
+ * <p>An assignor run visits every member, and thousands may join within a second. It therefore runs
+ * once per batch of operations, and again only after the configured interval, which defaults to one
+ * millisecond per member. Members that join in between get a shortened heartbeat interval.
  */
 final class Targets {
-  /** Stock's interval for groups of any size. */
+  /**
+   * The upper bound of the default interval. Apache Kafka uses this interval for groups of any
+   * size.
+   */
   private static final int LONGEST_BY_SIZE_MS = 1000;
 
-  /** After which time a broker that has just started looks whether it knows the topics. */
+  /** How often a broker that has just started checks whether it has received topic metadata. */
   private static final int STARTING_MS = 100;
 
   private final String groupId;
@@ -45,25 +47,25 @@ final class Targets {
     this.around = around;
   }
 
-  /** Members, or what they read, are not what they were: the group needs a new epoch. */
+  /** Records that members or subscriptions changed, so the group epoch must be bumped. */
   void onChange() {
     changed = true;
   }
 
-  /** What was decided is undone: look at everything again. */
+  /** Forces the next update to recheck the topic metadata, after a rollback. */
   void onUndone() {
     seen = null;
   }
 
-  /** Bring the epoch up to date, and the target too if it is time. */
+  /** Bumps the group epoch if needed, and recomputes the target assignment if that is due. */
   void update(long nowMs) {
     if (!tables.epoch.isThere() && !tables.members.isEmpty()) {
       tables.epoch.put(ConsumerTables.FIRST_EPOCH);
       tables.targetEpoch.put(ConsumerTables.FIRST_TARGET);
     }
     ClusterImage image = around.cluster().get();
-    // A broker that has just started knows no topics, though there is one at least: the groups'
-    // own. All members would have to give up everything until it knows more.
+    // At least the offsets topic exists, so an empty image means that the broker has no metadata
+    // yet. Assigning now would revoke all partitions.
     boolean knowsTopics = !image.topics().isEmpty();
     if (changed || (image != seen && knowsTopics)) {
       GroupEpoch epoch = tables.epoch.get();
@@ -87,13 +89,13 @@ final class Targets {
     }
   }
 
-  /** Whether the target is still that of an earlier epoch. */
+  /** Returns whether the target assignment of a non-empty group is older than the group epoch. */
   boolean isBehind() {
     return tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
         && !tables.members.isEmpty();
   }
 
-  /** When {@link #update} has something to do by itself. */
+  /** Returns the time at which {@link #update} must next be called. */
   long wakeAtMs() {
     return isBehind() ? notBeforeMs : Long.MAX_VALUE;
   }
@@ -127,7 +129,8 @@ final class Targets {
             });
     Assignor assignor = around.rules().assignor(tables.roster.favouriteAssignor());
     if (assignor == null) {
-      assignor = around.rules().assignors().get(0); // configured away since
+      // the preferred assignor has been removed from the config
+      assignor = around.rules().assignors().get(0);
     }
     assignor
         .assign(subscribers, TopicRacks.of(topics, image))
@@ -135,12 +138,15 @@ final class Targets {
     tables.targetEpoch.put(new TargetEpoch(tables.epoch.get().epoch(), nowMs));
   }
 
-  /** What a member reads and nothing else, so that those who read alike are looked up once. */
+  /**
+   * Returns a key that holds only the member's subscription, so that equal subscriptions are
+   * resolved once.
+   */
   private static MemberMetadata reading(MemberMetadata member) {
     return new MemberMetadata(null, null, "", "", member.topics(), member.regex(), 0, null, null);
   }
 
-  /** The topics that a member reads and that exist. */
+  /** Returns the ids of the existing topics that a member subscribes to. */
   Set<Uuid> topicsOf(MemberMetadata member, ClusterImage image) {
     Set<Uuid> topics = new HashSet<>();
     member.topics().forEach(name -> addTopic(name, image, topics));
@@ -158,7 +164,7 @@ final class Targets {
     }
   }
 
-  /** What a member shall have of what it reads now. */
+  /** Returns the member's target assignment, restricted to its current subscription. */
   Set<TopicIdPartition> targetOf(String memberId, MemberMetadata member) {
     Set<Uuid> reads = topicsOf(member, around.cluster().get());
     Set<TopicIdPartition> target = new HashSet<>();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** In which racks partitions have replicas. */
+/** Looks up the racks that host the replicas of partitions. */
 final class TopicRacks {
   private TopicRacks() {}
 

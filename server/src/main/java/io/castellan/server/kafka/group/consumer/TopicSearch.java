@@ -4,18 +4,18 @@ import java.util.Collection;
 import java.util.function.Predicate;
 
 /**
- * Finds the topics that regular expressions stand for. It takes its time elsewhere, and tells the
- * group by {@link ConsumerGroup#onTopicsFound}.
+ * Resolves regular expressions to topic names asynchronously, and reports the result through {@link
+ * ConsumerGroup#onTopicsFound}.
  */
 public interface TopicSearch {
-  /** Whether an expression can be read. */
+  /** Returns whether the expression is syntactically valid. */
   boolean isValid(String regex);
 
   /**
-   * Look at all topics.
+   * Matches the expressions against all topics.
    *
-   * @param regexes one after another; the last ones may not be reached, and are then not answered
-   * @param visible which of them the member that asks may see
+   * @param regexes resolved in order; those not reached in time are missing from the result
+   * @param visible tests whether the requesting member may describe a topic
    */
   void search(String groupId, Collection<String> regexes, Predicate<String> visible);
 }

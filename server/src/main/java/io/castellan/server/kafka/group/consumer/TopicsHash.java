@@ -6,9 +6,9 @@ import io.castellan.server.kafka.cluster.TopicImage;
 import java.util.Set;
 
 /**
- * Tells whether topics are as they were, as far as an assignment depends on them: which there are,
- * how many partitions they have and, if racks matter, on which brokers. The racks themselves do not
- * count: a broker that is down has none, and nothing shall move for that.
+ * Hashes the topic metadata that an assignment depends on: topic ids, partition counts and, if any
+ * broker has a rack, replica placement. The racks themselves are not hashed, because an offline
+ * broker has no rack, and that must not move partitions.
  */
 final class TopicsHash {
   private static final long FACTOR = 0x9E3779B97F4A7C15L;
@@ -16,7 +16,9 @@ final class TopicsHash {
   private TopicsHash() {}
 
   /**
-   * @param names in a fixed order
+   * Returns the hash of the named topics.
+   *
+   * @param names the topic names, in a deterministic order
    */
   static long of(Set<String> names, ClusterImage image) {
     boolean racks = TopicRacks.areKnown(image);

@@ -1,17 +1,17 @@
 /**
- * Consumer groups whose coordinator assigns (KIP-848).
+ * Consumer groups with server-side assignment (KIP-848).
  *
- * <p>A heartbeat says what a member is and has; it is answered with what the member shall have. The
- * group's epoch grows with each change of members, subscriptions or topics, the target assignment
- * follows it, and each member follows the target by {@link
- * io.castellan.server.kafka.group.consumer.Reconciliation}, at its own pace.
+ * <p>A heartbeat carries a member's subscription and owned partitions, and the response carries its
+ * assignment. The group epoch is bumped on each change of members, subscriptions or topic metadata,
+ * and the target assignment is recomputed for it. Each member converges to the target
+ * independently, through {@link io.castellan.server.kafka.group.consumer.Reconciliation}.
  *
- * <p>What looks wrong and is right: a member that comes again with epoch 0 keeps what it has, for
- * nobody else is given that before it says that it gave it up or its session ends.
+ * <p>A member that rejoins with epoch 0 deliberately keeps its partitions. They are not given to
+ * another member until it acknowledges their revocation or its session expires.
  *
- * <p>What is told from stock's records is told as stock tells it, but for the hash of topics, which
- * each make computes in its own way: a group that changes hands is assigned once more, and nothing
- * moves.
+ * <p>Records are interpreted as in Apache Kafka, except for the topic metadata hash, which each
+ * implementation computes differently. A group that moves between an Apache Kafka and a Castellan
+ * coordinator gets one more assignor run, which moves no partitions.
  */
 @NullMarked
 package io.castellan.server.kafka.group.consumer;

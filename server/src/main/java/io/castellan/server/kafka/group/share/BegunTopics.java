@@ -11,16 +11,17 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * With which partitions a group has begun, and with which it is about to. Immutable.
+ * The partitions for which a share group has state in the share coordinator. Immutable.
  *
- * @param beginning whose state is about to be written
- * @param begun whose state is there
- * @param ending whose state is about to be deleted; only then can the group begin anew
+ * @param beginning the partitions whose state is being initialized
+ * @param begun the partitions whose state is initialized
+ * @param ending the partitions whose state is being deleted; they cannot be initialized again until
+ *     that completes
  */
 record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid, Topic> ending) {
   static final BegunTopics NONE = new BegunTopics(Map.of(), Map.of(), Map.of());
 
-  /** A topic and some of its partitions. */
+  /** A topic name and a subset of its partitions. */
   record Topic(String name, Set<Integer> partitions) {
     private Topic with(Set<Integer> more) {
       Set<Integer> all = new TreeSet<>(partitions);
@@ -33,19 +34,22 @@ record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid,
     return isSettled() && begun.isEmpty();
   }
 
-  /** Whether there is nothing left to be said to the coordinators of states. */
+  /** Returns whether no initialization or deletion is pending. */
   boolean isSettled() {
     return beginning.isEmpty() && ending.isEmpty();
   }
 
-  /** Whether the group can begin with a partition: it did not, and a former state is gone. */
+  /**
+   * Returns whether the partition is neither initialized nor initializing, and its topic has no
+   * pending deletion.
+   */
   boolean isFresh(Uuid topicId, int partition) {
     return !has(begun, topicId, partition)
         && !has(beginning, topicId, partition)
         && !ending.containsKey(topicId);
   }
 
-  /** All partitions of some topics. */
+  /** Returns all partitions of the given topics. */
   static Set<TopicIdPartition> partitions(Map<Uuid, Topic> topics) {
     Set<TopicIdPartition> partitions = new HashSet<>();
     topics.forEach(
@@ -59,12 +63,12 @@ record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid,
     return topic != null && topic.partitions.contains(partition);
   }
 
-  /** The same, and it is about to begin with more. */
+  /** Returns a copy with more partitions initializing. */
   BegunTopics beginningWith(Uuid topicId, Topic more) {
     return new BegunTopics(with(beginning, topicId, more), begun, ending);
   }
 
-  /** The same, and it has begun with more, wherever it was about to begin with them. */
+  /** Returns a copy in which the partitions are initialized and no longer initializing. */
   BegunTopics with(Uuid topicId, Topic more) {
     Map<Uuid, Topic> rest = without(beginning, topicId);
     Topic awaited = beginning.get(topicId);
@@ -78,7 +82,10 @@ record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid,
     return new BegunTopics(rest, with(begun, topicId, more), ending);
   }
 
-  /** What it was about to begin with a topic, it has; whole topics at a time. */
+  /**
+   * Returns a copy in which each initializing topic is initialized if all its partitions are in the
+   * given set.
+   */
   BegunTopics begunWith(Set<TopicIdPartition> partitions) {
     BegunTopics after = this;
     for (Map.Entry<Uuid, Topic> topic : beginning.entrySet()) {
@@ -96,7 +103,10 @@ record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid,
     return after;
   }
 
-  /** The same, and it is about to end with topics, wherever it has begun with them or wants to. */
+  /**
+   * Returns a copy in which the matching initializing and initialized topics are marked for
+   * deletion.
+   */
   BegunTopics endingWith(Predicate<Uuid> topics) {
     BegunTopics after = this;
     for (Map<Uuid, Topic> known : List.of(beginning, begun)) {
@@ -112,14 +122,14 @@ record BegunTopics(Map<Uuid, Topic> beginning, Map<Uuid, Topic> begun, Map<Uuid,
     return after;
   }
 
-  /** What it was about to end with is gone; whole topics at a time. */
+  /** Returns a copy without the deleting topics whose partitions are all in the given set. */
   BegunTopics endedWith(Set<TopicIdPartition> partitions) {
     Map<Uuid, Topic> left = new TreeMap<>(ending);
     left.entrySet().removeIf(topic -> partitions.containsAll(partitions(Map.ofEntries(topic))));
     return left.size() == ending.size() ? this : new BegunTopics(beginning, begun, left);
   }
 
-  /** The same without a topic. */
+  /** Returns a copy in which the topic is neither initializing nor initialized. */
   BegunTopics without(Uuid topicId) {
     return new BegunTopics(without(beginning, topicId), without(begun, topicId), ending);
   }

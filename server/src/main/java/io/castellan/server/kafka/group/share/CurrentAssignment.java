@@ -4,16 +4,16 @@ import io.castellan.server.kafka.group.base.TopicIdPartition;
 import java.util.Set;
 
 /**
- * What a member has now.
+ * The current assignment of a share group member.
  *
- * @param epoch the one that it is expected to bring
- * @param previousEpoch which it may bring instead, if the last answer was lost
+ * @param epoch the member epoch
+ * @param previousEpoch the previous member epoch, accepted if the last response was lost
  */
 record CurrentAssignment(int epoch, int previousEpoch, Set<TopicIdPartition> has) {
-  /** Of a member that has just come. */
+  /** The assignment of a new member. */
   static final CurrentAssignment NONE = new CurrentAssignment(0, 0, Set.of());
 
-  /** Nobody has to wait for anybody: what a member shall have it gets. */
+  /** Moves directly to the target assignment, because share groups need no revocation. */
   CurrentAssignment step(int targetEpoch, Set<TopicIdPartition> target) {
     return epoch == targetEpoch && has.equals(target)
         ? this

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member leaves, or members were silent for too long. */
+/** Removes share group members that leave or whose session has expired. */
 final class Departure implements Turn {
-  /** After which time a member is let go again whose end could not be stored. */
+  /** The delay before retrying the removal of a member after the write failed. */
   private static final int RETRY_MS = 1000;
 
   private final ShareGroup group;
   private final List<String> memberIds;
 
-  /** Who waits for an answer; null when nobody has asked. */
+  /** The response callback; null if the members are removed by a timeout. */
   private final @Nullable Consumer<ShareHeartbeatResult> to;
 
   private boolean unknown;
@@ -34,7 +34,7 @@ final class Departure implements Turn {
       if (group.tables.members.get(memberId) == null) {
         unknown = true;
       } else if (to != null || !group.sessions.has(memberId)) {
-        // Whoever was heard of while the log was written has time again.
+        // An expired member that sent a heartbeat while this operation was queued is kept.
         group.sessions.clear(memberId);
         group.tables.removeMember(memberId);
         group.targets.onChange();
@@ -60,7 +60,7 @@ final class Departure implements Turn {
     if (to != null) {
       out.answer(to, ShareHeartbeatResult.refused(error, null));
     }
-    // They are members still, and may never be heard of again.
+    // The rollback restored the members, which may never send another heartbeat.
     memberIds.forEach(memberId -> group.sessions.setIfNone(memberId, decidedMs + RETRY_MS));
   }
 }

@@ -5,18 +5,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The coordinators of what share groups do with partitions. What comes of it is told by {@link
- * ShareGroup#onBegun} and {@link ShareGroup#onEnded}, once.
+ * Initializes and deletes a share group's state in the share coordinators. Each result is reported
+ * once, through {@link ShareGroup#onBegun} or {@link ShareGroup#onEnded}.
  */
 public interface GroupStates {
   /**
-   * Write down where a group begins.
+   * Initializes the state of share partitions.
    *
-   * @param stateEpoch grows whenever the same is done again
-   * @param startOffsets by partition; -1 for where the group's settings say
+   * @param stateEpoch increases each time a partition is initialized again
+   * @param startOffsets the start offset by partition; -1 to use the group's auto offset reset
+   *     config
    */
   void begin(String groupId, int stateEpoch, Map<TopicIdPartition, Long> startOffsets);
 
-  /** A group, or a topic, is about to go: forget what the group has done with partitions. */
+  /** Deletes the state of share partitions, because the group or the topic is being deleted. */
   void end(String groupId, Set<TopicIdPartition> partitions);
 }

@@ -10,9 +10,12 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member joins, or is alive: it says what it reads, and learns what it shall have. */
+/**
+ * Handles a join or regular heartbeat of a share group member: updates its subscription and returns
+ * its assignment.
+ */
 final class Heartbeat implements Turn {
-  /** The least time between two heartbeats of a member that waits for something. */
+  /** The shortened heartbeat interval for a member that is waiting for partitions. */
   private static final int HURRY_MS = 200;
 
   private final ShareGroup group;
@@ -28,7 +31,7 @@ final class Heartbeat implements Turn {
 
   @Override
   public void change(long nowMs) {
-    refusal = refuse();
+    refusal = validate();
     if (refusal != null) {
       return;
     }
@@ -49,7 +52,7 @@ final class Heartbeat implements Turn {
     }
   }
 
-  private @Nullable ShareHeartbeatResult refuse() {
+  private @Nullable ShareHeartbeatResult validate() {
     boolean known = group.tables.members.get(request.memberId()) != null;
     if (request.epoch() == 0) {
       return known || group.tables.members.rows().size() < group.rules.maxMembers()
@@ -101,7 +104,7 @@ final class Heartbeat implements Turn {
             null,
             request.memberId(),
             after.epoch(),
-            // A member that waits for the group to begin with partitions asks again soon.
+            // Shorten the interval while share partitions are being initialized.
             group.isBeginning()
                 ? Math.min(HURRY_MS, times.heartbeatIntervalMs())
                 : times.heartbeatIntervalMs(),

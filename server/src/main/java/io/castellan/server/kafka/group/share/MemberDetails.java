@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a member is and what it wants to read.
+ * The identity and subscription of a share group member.
  *
- * @param rack where it runs; null unknown
- * @param clientId of the request's header
- * @param clientHost the peer's address as it is shown, "/10.0.0.7"
- * @param topics by name, in order
+ * @param rack the member's rack; null if unknown
+ * @param clientId the client id from the request header
+ * @param clientHost the client address, such as "/10.0.0.7"
+ * @param topics the subscribed topic names, sorted
  */
 record MemberDetails(
     @Nullable String rack, String clientId, String clientHost, List<String> topics) {}

@@ -6,20 +6,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A share group as an admin sees it.
+ * A share group as ShareGroupDescribe reports it.
  *
- * @param state "Stable"
- * @param epoch of the group
- * @param targetEpoch for which partitions were assigned
+ * @param state the group state, such as "Stable"
+ * @param epoch the group epoch
+ * @param targetEpoch the assignment epoch
  */
 public record ShareDescription(String state, int epoch, int targetEpoch, List<Member> members) {
 
   /**
-   * One member.
+   * A described member.
    *
-   * @param epoch the epoch that it has reached
-   * @param topics what it reads
-   * @param has what it was given
+   * @param epoch the member epoch
+   * @param topics the subscribed topic names
+   * @param has the current assignment
    */
   public record Member(
       String memberId,
@@ -30,7 +30,7 @@ public record ShareDescription(String state, int epoch, int targetEpoch, List<Me
       List<String> topics,
       Set<TopicIdPartition> has) {}
 
-  /** All that the tables say, members in order. */
+  /** Builds the description from the group's tables, with members sorted by id. */
   static ShareDescription of(ShareTables tables, String state) {
     List<Member> members =
         tables.members.rows().entrySet().stream()

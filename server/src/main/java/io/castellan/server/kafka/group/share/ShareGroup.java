@@ -21,7 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One group of the protocol of KIP-932. Owned by its shard's lane. */
+/** A share group (KIP-932). Owned by its shard's lane. */
 public final class ShareGroup implements ModernGroup {
   final ShareTables tables;
   final ShareTargets targets;
@@ -33,10 +33,7 @@ public final class ShareGroup implements ModernGroup {
   private final String id;
   private final Journal journal;
 
-  /**
-   * @param id the group's name
-   * @param seat its place in the shard
-   */
+  /** Creates an empty group. */
   public ShareGroup(String id, ShareRules rules, Seat seat) {
     this.id = id;
     this.rules = rules;
@@ -62,7 +59,7 @@ public final class ShareGroup implements ModernGroup {
     targets.update(nowMs);
   }
 
-  /** A member joins, is alive or leaves; it is answered when what that changes is in the log. */
+  /** Handles a ShareGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
       ShareHeartbeat request, Consumer<ShareHeartbeatResult> answer, long nowMs, Effects out) {
     if (request.epoch() < 0) {
@@ -70,7 +67,7 @@ public final class ShareGroup implements ModernGroup {
       return;
     }
     if (tables.members.get(request.memberId()) != null) {
-      // However long the log takes to write: the member is not silent.
+      // Renew the session now, so that a slow log write cannot expire the member.
       sessions.set(request.memberId(), nowMs + times().sessionTimeoutMs());
     }
     journal.take(new Heartbeat(this, request, answer), nowMs, out);
@@ -85,26 +82,32 @@ public final class ShareGroup implements ModernGroup {
     return rules.times().of(id);
   }
 
-  // ---- where it begins ----
+  // ---- share partition state ----
 
-  /** Whether there are partitions that nobody may read yet. */
+  /**
+   * Returns whether some partitions cannot be assigned yet because their state is being
+   * initialized.
+   */
   boolean isBeginning() {
     return !tables.states.get().beginning().isEmpty();
   }
 
-  /** Grows with every change of its members and of what they read. */
+  /** Returns the group epoch, which increases with every change of members or subscriptions. */
   public int epoch() {
     return tables.epoch.get().epoch();
   }
 
-  /** The coordinators of states have begun with partitions; see {@link GroupStates}. */
+  /** Called when the share coordinators have initialized partitions; see {@link GroupStates}. */
   public void onBegun(Set<TopicIdPartition> partitions, long nowMs, Effects out) {
     if (talk.onBegun(partitions)) {
       changeStates(states -> states.begunWith(partitions), false, error -> {}, nowMs, out);
     }
   }
 
-  /** The coordinators of states have forgotten partitions; see {@link GroupStates}. */
+  /**
+   * Called when the share coordinators have deleted the state of partitions; see {@link
+   * GroupStates}.
+   */
   public void onEnded(Set<TopicIdPartition> partitions, long nowMs, Effects out) {
     if (talk.onEnded(partitions)) {
       changeStates(states -> states.endedWith(partitions), false, error -> {}, nowMs, out);
@@ -112,7 +115,7 @@ public final class ShareGroup implements ModernGroup {
     settle(nowMs, out);
   }
 
-  /** How far it is with them is forgotten. */
+  /** Starts deleting the share partition state of the deleted topics. */
   @Override
   public void onTopicsGone(Set<Uuid> topics, long nowMs, Effects out) {
     BegunTopics expected = tables.states.get();
@@ -122,8 +125,8 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * The states go first. Another group of the name would else go on where this one was, if they
-   * could not be deleted later.
+   * Deletes the share partition state before the group. Otherwise, if that deletion failed, a new
+   * group with the same id would inherit the old progress.
    */
   @Override
   public void release(Effects.Committed then, long nowMs, Effects out) {
@@ -155,7 +158,7 @@ public final class ShareGroup implements ModernGroup {
         out);
   }
 
-  /** The partitions that it has begun with, by topic. */
+  /** Returns the initialized partitions by topic id. */
   public Map<Uuid, Set<Integer>> begun() {
     Map<Uuid, Set<Integer>> begun = new TreeMap<>();
     tables.states.get().begun().forEach((id, topic) -> begun.put(id, topic.partitions()));
@@ -163,10 +166,10 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * An admin wants the group to go on elsewhere. That is for the coordinators of states to do, who
-   * are to be told a new epoch.
+   * Bumps the group epoch for an AlterShareGroupOffsets request. The caller uses it as the state
+   * epoch to reinitialize the share partitions.
    *
-   * @param answer told {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
+   * @param answer receives {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
    */
   public void renew(BiConsumer<ErrorCode, Integer> answer, long nowMs, Effects out) {
     changeStates(
@@ -178,10 +181,10 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * The coordinators of states have begun with partitions because an admin has said where.
+   * Records partitions that were initialized by an AlterShareGroupOffsets request.
    *
-   * @param name of the topic
-   * @param answer told {@code NONE} once that is in the log
+   * @param name the topic name
+   * @param answer receives {@code NONE} once the change is committed
    */
   public void remember(
       Uuid topicId,
@@ -199,9 +202,10 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * An admin wants the group to know nothing of topics; their states are deleted afterwards.
+   * Removes topics from the group's metadata for a DeleteShareGroupOffsets request. The caller
+   * deletes their state afterwards.
    *
-   * @param answer told {@code NONE} once that is in the log, or {@code NON_EMPTY_GROUP}
+   * @param answer receives {@code NONE} once the change is committed, or {@code NON_EMPTY_GROUP}
    */
   public void forget(Set<Uuid> topics, Consumer<ErrorCode> answer, long nowMs, Effects out) {
     changeStates(
@@ -218,12 +222,12 @@ public final class ShareGroup implements ModernGroup {
         out);
   }
 
-  /** The group as an admin sees it. */
+  /** Returns the group's description for ShareGroupDescribe. */
   public ShareDescription describe() {
     return ShareDescription.of(tables, stateText());
   }
 
-  // ---- as the shard sees it ----
+  // ---- Group interface ----
 
   @Override
   public String id() {
@@ -250,7 +254,10 @@ public final class ShareGroup implements ModernGroup {
     return tables.members.isEmpty();
   }
 
-  /** How far it is with its topics is kept until an admin deletes it, however long it is empty. */
+  /**
+   * Also returns true while the group has share partition state, so that an empty group is kept
+   * until an admin deletes it.
+   */
   @Override
   public boolean expectsMembers() {
     return !journal.isSettled() || !tables.states.get().isNothing();
@@ -263,7 +270,8 @@ public final class ShareGroup implements ModernGroup {
 
   @Override
   public Retention retention() {
-    return (topic, commitTimeMs) -> commitTimeMs; // there are none but of another group before it
+    // any offsets are left over from an earlier group of another type
+    return (topic, commitTimeMs) -> commitTimeMs;
   }
 
   @Override
@@ -276,7 +284,7 @@ public final class ShareGroup implements ModernGroup {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   @Override
   public void load(short keyVersion, String name, @Nullable ByteBuf value) {
@@ -307,14 +315,17 @@ public final class ShareGroup implements ModernGroup {
     return journal.tombstones(tables.tombstones());
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {
     return Math.min(sessions.wakeAtMs(), talkAtMs());
   }
 
-  /** Not while the log is written: nothing is said before that, and the seat is rearmed then. */
+  /**
+   * Returns when the next share coordinator request is due. None is sent during a write, whose
+   * completion reschedules the timer.
+   */
   private long talkAtMs() {
     return journal.isSettled() ? talk.wakeAtMs() : Long.MAX_VALUE;
   }

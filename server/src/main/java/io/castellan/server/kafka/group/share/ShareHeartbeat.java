@@ -4,10 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member says.
+ * A ShareGroupHeartbeat request.
  *
- * @param epoch 0 joins, -1 leaves, else the epoch that the member has reached
- * @param topics null when unchanged
+ * @param epoch the member epoch, or 0 to join, -1 to leave
+ * @param topics the subscribed topic names; null if unchanged
  */
 public record ShareHeartbeat(
     String memberId,

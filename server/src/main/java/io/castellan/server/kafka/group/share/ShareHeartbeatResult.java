@@ -6,11 +6,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a heartbeat.
+ * The result of a ShareGroupHeartbeat request.
  *
- * @param message the error in words; null without one
- * @param epoch the epoch that the member has reached
- * @param assignment what it shall read now; null when unchanged
+ * @param message the error message, or null
+ * @param epoch the member epoch
+ * @param assignment the member's assignment; null if unchanged
  */
 public record ShareHeartbeatResult(
     ErrorCode error,
@@ -20,7 +20,7 @@ public record ShareHeartbeatResult(
     int heartbeatIntervalMs,
     @Nullable Set<TopicIdPartition> assignment) {
 
-  /** A refusal. */
+  /** Returns an error result. */
   public static ShareHeartbeatResult refused(ErrorCode error, @Nullable String message) {
     return new ShareHeartbeatResult(error, message, "", 0, 0, null);
   }

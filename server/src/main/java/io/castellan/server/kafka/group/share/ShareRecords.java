@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a share group as stock's records, and back. */
+/** Converts share group state to and from Apache Kafka's {@code __consumer_offsets} records. */
 final class ShareRecords {
   static final short MEMBER = 10;
   static final short EPOCH = 11;
@@ -105,8 +105,8 @@ final class ShareRecords {
   }
 
   /**
-   * Topics that are about to end have no room for their partitions in the record. So these stand
-   * among those that are about to begin, where stock would look after them, too.
+   * Serializes the state partition metadata. The record has no partition list for deleting topics,
+   * so their partitions are stored with the initializing topics, which Apache Kafka also handles.
    */
   static CoordinatorRecord states(String groupId, @Nullable BegunTopics row) {
     if (row == null) {

@@ -5,12 +5,12 @@ import io.castellan.server.kafka.group.base.MemberTimes;
 import java.util.function.Supplier;
 
 /**
- * What share groups stand in.
+ * The configuration and services that share groups depend on.
  *
  * @param maxMembers {@code group.share.max.size}
- * @param times how often members are to be heard of
- * @param cluster which topics there are
- * @param states where it is written down how far groups are
+ * @param times looks up session timeouts and heartbeat intervals
+ * @param cluster supplies the current cluster metadata
+ * @param states initializes and deletes share partition state
  */
 public record ShareRules(
     int maxMembers, MemberTimes.Lookup times, Supplier<ClusterImage> cluster, GroupStates states) {}

@@ -17,9 +17,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All that the log knows of a share group. Owned by its group. */
+/** The persistent state of a share group. Owned by its group. */
 final class ShareTables {
-  /** Of a group whose members have not read anything yet, as in stock. */
+  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
   static final GroupEpoch FIRST_EPOCH = new GroupEpoch(0, 0);
 
   static final TargetEpoch FIRST_TARGET = new TargetEpoch(0, 0);
@@ -54,21 +54,24 @@ final class ShareTables {
     return target == null ? Set.of() : target;
   }
 
-  /** Stock cannot load a log in which a member's own row goes before the others. */
+  /**
+   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
+   * any other order.
+   */
   void removeMember(String memberId) {
     currents.remove(memberId);
     targets.remove(memberId);
     members.remove(memberId);
   }
 
-  /** Everything that members read, by name. */
+  /** Returns the names of all subscribed topics. */
   Set<String> topics() {
     Set<String> topics = new TreeSet<>();
     members.rows().values().forEach(member -> topics.addAll(member.topics()));
     return topics;
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   void load(short kind, String name, @Nullable ByteBuf value) {
     switch (kind) {
@@ -86,7 +89,7 @@ final class ShareTables {
       case ShareRecords.STATES ->
           states.load(read(value, ShareGroupRecord.States.class, ShareRecords::states));
       default -> {
-        // Kind 9 is from before the protocol was finished; it says nothing that holds now.
+        // Record type 9 predates the final version of the protocol and is obsolete.
       }
     }
   }
@@ -105,7 +108,7 @@ final class ShareTables {
         && currents.isEmpty();
   }
 
-  /** What takes everything out of the log, in an order that stock can load. */
+  /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
   List<CoordinatorRecord> tombstones() {
     List<CoordinatorRecord> gone = new ArrayList<>();
     currents.rows().keySet().forEach(id -> gone.add(currents.tombstone(id)));

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's epoch up with its members and topics, has the group begin with partitions that
- * are new to it, and assigns those that it has begun with. Owned by its group.
+ * Bumps a share group's epoch when members or topic metadata change, marks new partitions for
+ * initialization, and assigns the initialized ones. Owned by its group.
  */
 final class ShareTargets {
   private static final long FACTOR = 0x9E3779B97F4A7C15L;
@@ -32,21 +32,24 @@ final class ShareTargets {
     this.cluster = cluster;
   }
 
-  /** Members, what they read, or what the group has begun with are not what they were. */
+  /**
+   * Records that members, subscriptions or initialized partitions changed, so the group epoch must
+   * be bumped.
+   */
   void onChange() {
     changed = true;
   }
 
-  /** What was decided is undone: look at everything again. */
+  /** Forces the next update to recheck the topic metadata, after a rollback. */
   void onUndone() {
     seen = null;
   }
 
-  /** Bring everything up to date. */
+  /** Updates the group epoch and the target assignment. */
   void update(long nowMs) {
     ClusterImage image = cluster.get();
-    // A broker that has just started knows no topics, though there is one at least: the groups'
-    // own. All members would have to give up everything until it knows more.
+    // At least the offsets topic exists, so an empty image means that the broker has no metadata
+    // yet. Assigning now would revoke all partitions.
     boolean knowsTopics = !image.topics().isEmpty();
     if (changed || (!image.equals(seen) && knowsTopics)) {
       Set<String> topics = tables.topics();
@@ -117,7 +120,7 @@ final class ShareTargets {
     tables.targetEpoch.put(new TargetEpoch(tables.epoch.get().epoch(), nowMs));
   }
 
-  /** Tells whether topics are as they were: which there are, and how many partitions they have. */
+  /** Returns a hash of the topic ids and partition counts, used to detect metadata changes. */
   private static long hash(Set<String> names, ClusterImage image) {
     long hash = 1;
     for (String name : names) {

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Says who reads what in a share group. Every partition has a reader, and every member something to
- * read: with more members than partitions, several read the same one. A member keeps what it has as
- * far as that is fair. The same question has the same answer.
+ * The assignor for share groups. Every partition gets a member and every member gets a partition;
+ * with more members than partitions, partitions are shared. Sticky as far as balance allows, and
+ * deterministic.
  */
 final class Sharing {
   private final Map<String, Set<Uuid>> readers;
@@ -27,11 +27,11 @@ final class Sharing {
   }
 
   /**
-   * Assign.
+   * Computes the target assignment by member id.
    *
-   * @param readers the topics of each member
-   * @param before what each was given last
-   * @param partitions all that may be read
+   * @param readers the subscribed topics of each member
+   * @param before the previous target assignment
+   * @param partitions all assignable partitions
    */
   static Map<String, Set<TopicIdPartition>> of(
       Map<String, Set<Uuid>> readers,
@@ -97,7 +97,7 @@ final class Sharing {
     }
   }
 
-  /** Whoever has nothing helps where the fewest are. */
+  /** Gives each member without partitions the subscribed partition that has the fewest members. */
   private void giveToTheIdle(Map<Uuid, List<TopicIdPartition>> topics) {
     shares.forEach(
         (memberId, share) -> {

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** What the group has begun with is not what it was. */
+/** Updates a share group's state partition metadata. */
 final class StateChange implements Turn {
   private final ShareGroup group;
   private final Supplier<ErrorCode> change;
@@ -14,8 +14,11 @@ final class StateChange implements Turn {
   private ErrorCode outcome = ErrorCode.NONE;
 
   /**
-   * @param change made when its turn comes; tells why it is not, or {@code NONE}
-   * @param to told that once it is in the log, or why it could not be kept
+   * Creates the operation.
+   *
+   * @param change applies the update and returns {@code NONE}, or returns the reason it was
+   *     rejected
+   * @param to receives that result once it is committed, or the write error
    */
   StateChange(ShareGroup group, Supplier<ErrorCode> change, Consumer<ErrorCode> to) {
     this.group = group;

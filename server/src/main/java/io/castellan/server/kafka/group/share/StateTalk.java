@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells the coordinators of states with which partitions the group begins, and with which it is
- * done; each only once the log says so, so that another coordinator of the group goes on with it.
- * Owned by its group.
+ * Sends a share group's pending initializations and deletions to the share coordinators, with
+ * retries. Each is sent only after it is committed to the group's log, so a new group coordinator
+ * can resume it. Owned by its group.
  */
 final class StateTalk {
   private static final int RETRY_MS = 1000;
@@ -20,20 +20,19 @@ final class StateTalk {
   private final ShareGroup group;
   private final GroupStates coordinators;
 
-  /** Who waits until the group has no states. */
+  /** The callbacks that wait for all share partition state to be deleted. */
   private final List<Effects.Committed> releases = new ArrayList<>();
 
-  /** Until when the coordinators, once told, are given time. */
+  /** The earliest time at which pending requests are sent again. */
   private long againAtMs;
 
   /**
-   * What the coordinators know a beginning by; 0 when there is none. It is the same each time that
-   * they are told: one that arrives late would else be another beginning, and forget all that was
-   * read since.
+   * The state epoch of the pending initialization; 0 if there is none. Retries reuse it. Otherwise
+   * a delayed request would count as a new initialization and reset the progress made since.
    */
   private int beginningEpoch;
 
-  /** Whether they were told of ends, and did not confirm all. */
+  /** Whether the last deletion did not succeed for all partitions. */
   private boolean endFailed;
 
   StateTalk(ShareGroup group, GroupStates coordinators) {
@@ -45,12 +44,12 @@ final class StateTalk {
     return group.tables.states.get();
   }
 
-  /** When {@link #tell} has something to do by itself. */
+  /** Returns the time at which {@link #tell} must next be called. */
   long wakeAtMs() {
     return states().isSettled() ? Long.MAX_VALUE : againAtMs;
   }
 
-  /** Say what there is to say, if it is time. */
+  /** Sends the pending initialize and delete requests, if they are due. */
   void tell(long nowMs, Effects answers) {
     BegunTopics states = states();
     if (states.isSettled() || nowMs < againAtMs) {
@@ -60,7 +59,7 @@ final class StateTalk {
     if (!states.beginning().isEmpty()) {
       Map<TopicIdPartition, Long> offsets = new HashMap<>();
       for (TopicIdPartition partition : BegunTopics.partitions(states.beginning())) {
-        // Partitions that a topic gets later are read from their start.
+        // Partitions added to an initialized topic start at offset 0.
         offsets.put(partition, states.begun().containsKey(partition.topicId()) ? 0L : -1L);
       }
       if (beginningEpoch == 0) {
@@ -76,7 +75,9 @@ final class StateTalk {
     }
   }
 
-  /** They have begun with partitions; whether that is news. */
+  /**
+   * Handles an initialization result and returns whether the state partition metadata must change.
+   */
   boolean onBegun(Set<TopicIdPartition> partitions) {
     BegunTopics after = states().begunWith(partitions);
     if (after.beginning().isEmpty()) {
@@ -85,7 +86,7 @@ final class StateTalk {
     return isNews(after);
   }
 
-  /** They have forgotten partitions; whether that is news. */
+  /** Handles a deletion result and returns whether the state partition metadata must change. */
   boolean onEnded(Set<TopicIdPartition> partitions) {
     endFailed = !partitions.containsAll(BegunTopics.partitions(states().ending()));
     return isNews(states().endedWith(partitions));
@@ -93,18 +94,23 @@ final class StateTalk {
 
   private boolean isNews(BegunTopics after) {
     if (after.equals(states())) {
-      return false; // tried again when time has passed
+      return false; // retried after the backoff
     }
     againAtMs = 0;
     return true;
   }
 
-  /** Go on once the group has no states any more; see {@link #settle}. */
+  /**
+   * Registers a callback to run once the group has no share partition state; see {@link #settle}.
+   */
   void onReleased(Effects.Committed then) {
     releases.add(then);
   }
 
-  /** The log says what the tables say: look at who waits. */
+  /**
+   * Completes the waiting group deletions whose outcome is known. Must be called with no write in
+   * flight.
+   */
   void settle(long nowMs, Effects out) {
     if (releases.isEmpty()) {
       return;
@@ -119,7 +125,7 @@ final class StateTalk {
     }
   }
 
-  /** Nobody waits here any more. */
+  /** Completes all waiting group deletions with the given result. */
   void release(ErrorCode outcome, long nowMs, Effects out) {
     List<Effects.Committed> all = List.copyOf(releases);
     releases.clear();

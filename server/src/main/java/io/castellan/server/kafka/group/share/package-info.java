@@ -1,11 +1,10 @@
 /**
- * The members of share groups (KIP-932): who is there, and which partitions each is to read. Unlike
- * in other groups several members may read one partition, and nobody has to give one up before
- * others get it; who gets which record is up to the partition's leader (package {@code
- * kafka.share}).
+ * Share group membership and assignment (KIP-932). Unlike in other group types, several members may
+ * be assigned the same partition, and no revocation is needed before another member gets it. The
+ * partition leader decides which member acquires which record; see {@code SharePartition}.
  *
- * <p>Before a partition is assigned, the coordinator of the group's state must know where the group
- * begins there: {@link io.castellan.server.kafka.group.share.GroupStates} is the way to it.
+ * <p>A partition is assigned only after the share coordinator has initialized its state, which the
+ * group requests through {@link io.castellan.server.kafka.group.share.GroupStates}.
  */
 @NullMarked
 package io.castellan.server.kafka.group.share;

@@ -7,8 +7,8 @@ import io.castellan.server.kafka.group.base.CommitCheck;
 import io.castellan.server.kafka.group.base.Committer;
 
 /**
- * Keeps members from committing offsets of tasks that others have by now. A member that has missed
- * an epoch may still commit for what it has had since before (KIP-1251).
+ * Fences offset commits for tasks that have moved to another member. A member with a stale epoch
+ * may still commit for tasks that it has owned since that epoch (KIP-1251).
  */
 final class CommitFence {
   private final GroupCore group;
@@ -32,7 +32,7 @@ final class CommitFence {
     if (by.generation() == member.epoch()) {
       return CommitCheck.all(ErrorCode.NONE);
     }
-    // To a producer that does not know the other, it would be the end, not only of its transaction.
+    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
     ErrorCode stale =
         by.knowsEpochs() ? ErrorCode.STALE_MEMBER_EPOCH : ErrorCode.ILLEGAL_GENERATION;
     return partition ->
@@ -41,7 +41,10 @@ final class CommitFence {
             : stale;
   }
 
-  /** Whether a member has had a partition's task since an epoch at the latest, and still has it. */
+  /**
+   * Returns whether the partition's active task was assigned to the member at or before the epoch
+   * and is still held by it.
+   */
   private boolean isSince(TopicPartition partition, int epoch, Progress member) {
     Topology topology = group.rows.topology();
     if (topology != null) {

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Topics that are joined must have as many partitions as each other, for equal keys to meet. Those
- * that the user has made lead; without any, those whose count the application has fixed; all other
- * repartition topics follow.
+ * Enforces equal partition counts within each copartition group, so that joined records with equal
+ * keys reach the same task. Source topics determine the count or, if there are none, repartition
+ * topics with a fixed count. The other repartition topics adopt it.
  */
 final class Copartitioning {
   private final PartitionCounts counts;
@@ -23,7 +23,10 @@ final class Copartitioning {
     this.counts = counts;
   }
 
-  /** Make what is joined in a subtopology equal, or say why it cannot be; null when it is. */
+  /**
+   * Aligns the partition counts of a subtopology's copartition groups. Returns the error message if
+   * they conflict, or null.
+   */
   @Nullable String objection(Subtopology part) throws Refusal {
     for (CopartitionGroup group : part.copartitionGroups()) {
       SortedMap<String, Integer> sources = new TreeMap<>();
@@ -48,7 +51,11 @@ final class Copartitioning {
   private static <T> T at(List<T> topics, short index) throws Refusal {
     if (index < 0 || index >= topics.size()) {
       throw PartitionCounts.invalid(
-          "Copartition group names topic " + index + " of " + topics.size() + ".");
+          "Copartition group refers to topic index "
+              + index
+              + ", but the number of topics is "
+              + topics.size()
+              + ".");
     }
     return topics.get(index);
   }
@@ -61,7 +68,7 @@ final class Copartitioning {
     if (new HashSet<>(leaders.values()).size() > 1) {
       SortedMap<String, Integer> named = new TreeMap<>(leaders);
       if (sources.isEmpty()) {
-        named.putAll(free); // the text names everything of the kind
+        named.putAll(free); // the message lists all repartition topics
       }
       return "Following topics do not have the same number of partitions: [" + named + "]";
     }

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A member leaves, or is away for a while and keeps its place. */
+/**
+ * Handles a heartbeat that leaves a streams group. A static member may leave temporarily and keep
+ * its tasks.
+ */
 final class Departure implements Turn {
   private final GroupCore group;
   private final HeartbeatRequest request;

@@ -11,7 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Says which process answers queries for which partition of the topics that the application reads.
+ * Builds the mapping from each member's interactive query endpoint to the input partitions that it
+ * serves.
  */
 final class Endpoints {
   private final StreamsTables rows;
@@ -24,7 +25,10 @@ final class Endpoints {
     this.plan = plan;
   }
 
-  /** Of all members that can be asked; in a fixed order, whoever is told last. */
+  /**
+   * Returns the entries of all members that have an endpoint, sorted by member id, with the
+   * requesting member last.
+   */
   List<EndpointToPartitions> all(String askedBy) {
     List<EndpointToPartitions> all = new ArrayList<>();
     SortedMap<String, MemberMetadata> others = new TreeMap<>(rows.members.rows());
@@ -55,7 +59,7 @@ final class Endpoints {
           TopologyPlan.Part part = plan.part(task.subtopology());
           if (part != null && (hold.role() == Role.ACTIVE) == active) {
             for (String topic : part.inputs()) {
-              // A task reads what there is of its partition; smaller topics have none.
+              // An input topic with fewer partitions may have none for this task.
               if (task.partition() < planning.partitionCount(topic)) {
                 byTopic.computeIfAbsent(topic, name -> new ArrayList<>()).add(task.partition());
               }

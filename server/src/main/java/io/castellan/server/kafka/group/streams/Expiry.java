@@ -6,8 +6,8 @@ import io.castellan.server.kafka.shard.Effects;
 import java.util.List;
 
 /**
- * Time passed: members are out that were silent for too long or did not give up their tasks. With
- * nobody to put out, it is a reason to assign tasks.
+ * Removes streams group members whose session timeout or rebalance timeout has expired. With no
+ * members to remove, it only triggers a task assignment.
  */
 final class Expiry implements Turn {
   private final GroupCore group;
@@ -21,7 +21,7 @@ final class Expiry implements Turn {
   @Override
   public void change(long nowMs) {
     for (String memberId : memberIds) {
-      // A heartbeat that was queued before this turn has given its member a new session.
+      // A heartbeat that was queued before this operation has given its member a new session.
       if (!group.live.sessions.has(memberId) && group.rows.members.get(memberId) != null) {
         group.remove(memberId, nowMs);
       }

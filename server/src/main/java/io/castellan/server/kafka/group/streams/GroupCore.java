@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What all turns of a group work on, and what they have in common: its epochs, and the assignment
- * of tasks. Owned by its group.
+ * The state and logic shared by all operations of a streams group: its epochs and its task
+ * assignment. Owned by its group.
  *
- * <p>The group's epoch says that tasks may have to be assigned anew, the target's for which epoch
- * that was done last. They are apart while the first members wait for others, and within the
- * interval that keeps a large group from being assigned at every heartbeat.
+ * <p>A group epoch greater than the assignment epoch means that tasks must be reassigned. The two
+ * differ during the initial rebalance delay and during the assignment interval, which keeps a large
+ * group from being reassigned on every heartbeat.
  */
 final class GroupCore {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCore.class);
 
-  /** After which time a member is let go again whose end could not be stored. */
+  /** The delay before retrying the removal of a member after the write failed. */
   private static final int RETRY_MS = 1000;
 
   private static final String STANDBYS = "num.standby.replicas";
@@ -42,7 +42,7 @@ final class GroupCore {
   final Seating seating;
   private final Function<String, StreamsSettings> allSettings;
 
-  /** Whether changes could not be stored since members were last looked at for that. */
+  /** Whether a write was rolled back since the member sessions were last checked. */
   private boolean undone;
 
   GroupCore(
@@ -61,12 +61,9 @@ final class GroupCore {
     return allSettings.apply(id);
   }
 
-  // ---- the group's epoch ----
+  // ---- group epoch ----
 
-  /**
-   * Take the group to its next epoch if there is a reason: members, topics or settings that are not
-   * what they were.
-   */
+  /** Bumps the group epoch if the members, topic metadata or assignment configs have changed. */
   void advance(TopologyPlan plan, StreamsSettings settings, boolean membersChanged) {
     Metadata now = rows.group.get();
     Topology topology = rows.topology();
@@ -87,7 +84,7 @@ final class GroupCore {
     }
   }
 
-  /** With which settings tasks are assigned, as they are stored. */
+  /** Returns the assignment configs in their stored form. */
   private static List<KeyValue> configs(StreamsSettings settings) {
     List<KeyValue> configs = new ArrayList<>();
     configs.add(new KeyValue(STANDBYS, Integer.toString(settings.standbyReplicas())));
@@ -98,8 +95,8 @@ final class GroupCore {
   }
 
   /**
-   * A member is gone: what it had is for others. The last one leaves nothing to assign, and the
-   * time from which on the group's offsets are kept.
+   * Removes a member and bumps the group epoch. When the last member leaves, there is nothing to
+   * assign, and the time is recorded as the start of offset retention.
    */
   void remove(String memberId, long nowMs) {
     rows.removeMember(memberId);
@@ -121,23 +118,26 @@ final class GroupCore {
     }
   }
 
-  /** A static member is back under a new id, and goes on with what it had under the old one. */
+  /** Moves a static member's current and target assignment to its new member id. */
   void succeed(String predecessor, String memberId) {
     rows.progress.put(memberId, rows.progressOf(predecessor).at(0, Seating.AWAY));
     rows.targets.put(memberId, rows.targetOf(predecessor));
     rows.progress.remove(predecessor);
     rows.targets.remove(predecessor);
-    // Its time runs on: if this cannot be stored, it is a member again, and has what was left.
+    // Keep the old id's session running, because a failed write would restore that member.
     live.forgetTasks(predecessor);
   }
 
-  /** The last changes could not be stored; said by each turn of the batch. */
+  /** Called by each operation of a batch whose write failed and was rolled back. */
   void onUndone() {
     undone = true;
-    live.assignNotBeforeMs = 0; // an assignment may be undone, too
+    live.assignNotBeforeMs = 0; // an assignment may have been rolled back too
   }
 
-  /** Whoever was let go, and is a member again, may never be heard of: it has little time. */
+  /**
+   * Gives members restored by a rollback a short session, because they may never send another
+   * heartbeat.
+   */
   void retryUndone(long nowMs) {
     if (undone) {
       undone = false;
@@ -148,20 +148,20 @@ final class GroupCore {
     }
   }
 
-  // ---- the target ----
+  // ---- target assignment ----
 
-  /** Whether tasks are to be assigned for a later epoch than they were. */
+  /** Returns whether the target assignment of a non-empty group is older than the group epoch. */
   boolean isBehind() {
     return rows.group.get().epoch() > rows.targetEpoch.get().assignmentEpoch()
         && !rows.members.isEmpty();
   }
 
-  /** Whether the first members still wait for others. */
+  /** Returns whether the initial rebalance delay is still running. */
   boolean isGathering(long nowMs) {
     return nowMs < live.gatheringUntilMs;
   }
 
-  /** Assign, if there is a reason and it is time. */
+  /** Recomputes the target assignment if it is stale and an assignment is due. */
   void assign(long nowMs) {
     Topology topology = rows.topology();
     if (topology == null
@@ -175,7 +175,7 @@ final class GroupCore {
     try {
       plan = planning.of(topology);
     } catch (Refusal noLongerValid) {
-      return; // topics have changed: every heartbeat is told
+      return; // the topics changed; each heartbeat reports the error
     }
     List<String> tags = settings().rackTags();
     List<StickyAssignor.Candidate> members = new ArrayList<>();
@@ -205,7 +205,7 @@ final class GroupCore {
     return tags.stream().map(tag -> byTag.getOrDefault(tag, "")).toList();
   }
 
-  /** Whoever counts on copies of state should know that some have no place to be. */
+  /** Logs when there are too few processes to place all configured standby tasks. */
   private void sayWhetherCopiesLack(TopologyPlan plan, List<StickyAssignor.Candidate> members) {
     int wanted = settings().standbyReplicas();
     long processes = members.stream().map(StickyAssignor.Candidate::processId).distinct().count();
@@ -213,16 +213,17 @@ final class GroupCore {
         && wanted >= processes
         && plan.parts().stream().anyMatch(TopologyPlan.Part::isStateful)) {
       LOG.info(
-          "fewer standby tasks than wanted, for lack of processes group={} wanted={} processes={}",
+          "Streams group has too few processes to assign all standby tasks. Start more instances or"
+              + " lower streams.num.standby.replicas group={} standbyReplicas={} processes={}",
           id,
           wanted,
           processes);
     }
   }
 
-  // ---- a member's progress ----
+  // ---- member reconciliation ----
 
-  /** Give a member that has begun to give up tasks its time for that. */
+  /** Starts the rebalance timeout of a member that must revoke tasks, or cancels it otherwise. */
   void timeRevocation(
       String memberId,
       MemberMetadata member,
@@ -239,7 +240,7 @@ final class GroupCore {
     }
   }
 
-  /** Where the group stands, as clients know it. */
+  /** Returns the group state as reported to clients. */
   String stateText() {
     if (rows.members.isEmpty()) {
       return "Empty";

@@ -10,11 +10,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group as it stands, for describing it.
+ * A streams group as StreamsGroupDescribe reports it.
  *
- * @param assignmentEpoch for which epoch of the group tasks were assigned last
- * @param topology null before the first member
- * @param internalCounts how many partitions each internal topic has; empty while that is unknown
+ * @param assignmentEpoch the group epoch of the last target assignment
+ * @param topology null before the first member joins
+ * @param internalCounts the partition count of each internal topic; empty until the topology is
+ *     ready
  */
 public record GroupPicture(
     String state,
@@ -25,10 +26,10 @@ public record GroupPicture(
     List<Member> members) {
 
   /**
-   * A member.
+   * A described member.
    *
-   * @param held what it has
-   * @param target what it shall have in the end
+   * @param held the current assignment
+   * @param target the target assignment
    */
   public record Member(
       String id,

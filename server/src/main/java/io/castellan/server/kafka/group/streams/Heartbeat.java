@@ -15,8 +15,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member joins or is alive. First the group learns what is new of it, which may take the group to
- * its next epoch; when tasks are assigned, the member takes its next step towards its own.
+ * Handles a join or regular heartbeat of a streams group member. It first updates the member, which
+ * may bump the group epoch. After the assignment step it reconciles the member with its target
+ * assignment.
  */
 final class Heartbeat implements Turn {
   private final GroupCore group;
@@ -49,7 +50,7 @@ final class Heartbeat implements Turn {
       checkTasks(plan);
       checkOffsets(request.body().taskOffsets());
       checkOffsets(request.body().taskEndOffsets());
-      // Nothing is refused from here on.
+      // Validation is complete; the state changes start here.
       if (group.rows.members.isEmpty() && settings.initialRebalanceDelayMs() > 0) {
         group.live.gatheringUntilMs = nowMs + settings.initialRebalanceDelayMs();
       }
@@ -67,17 +68,21 @@ final class Heartbeat implements Turn {
     }
   }
 
-  /** The group's topology; the first one that a member brings. */
+  /** Returns the group's topology, or the request's topology if the group has none yet. */
   private Topology topology() throws Refusal {
     Topology known = group.rows.topology();
     Topology brought = request.topology();
     if (brought == null) {
-      if (known == null && !request.isJoin()) { // its record was damaged, but members know it
+      if (known == null && !request.isJoin()) {
+        // the topology record was corrupt, but members can resend it
         throw new Refusal(
-            ErrorCode.FENCED_MEMBER_EPOCH, "The group has lost its topology: bring it again.");
+            ErrorCode.FENCED_MEMBER_EPOCH,
+            "The group coordinator has lost the topology. The member must rejoin with its"
+                + " topology.");
       }
       if (known == null) {
-        throw PartitionCounts.invalid("The group has no topology, and the member brings none.");
+        throw PartitionCounts.invalid(
+            "The group has no topology and the request does not provide one.");
       }
       return known;
     }
@@ -124,7 +129,7 @@ final class Heartbeat implements Turn {
     }
   }
 
-  /** Write down who the member is; tells whether tasks may have to be assigned anew for it. */
+  /** Stores the member's metadata and returns whether the change requires a new task assignment. */
   private boolean seat(Seating.Seat seat) {
     String memberId = seat.memberId();
     String predecessor = seat.predecessor();
@@ -148,7 +153,7 @@ final class Heartbeat implements Turn {
     if (before == null || now.instanceId() == null) {
       return !now.equals(before);
     }
-    // A static member that comes back from another address is the same one.
+    // A static member that rejoins from another address needs no reassignment.
     return before.topologyEpoch() != now.topologyEpoch()
         || !Objects.equals(before.rackId(), now.rackId())
         || !before.clientTags().equals(now.clientTags())
@@ -172,7 +177,8 @@ final class Heartbeat implements Turn {
     String memberId = request.memberId();
     MemberMetadata member = group.rows.members.get(memberId);
     Progress before = group.rows.progressOf(memberId);
-    if (member == null || before.epoch() == Seating.AWAY) { // gone by another turn of the batch
+    if (member == null || before.epoch() == Seating.AWAY) {
+      // removed by another operation in the batch
       throw new Refusal(
           ErrorCode.UNKNOWN_MEMBER_ID,
           "Member " + memberId + " is not a member of group " + group.id + ".");
@@ -188,7 +194,7 @@ final class Heartbeat implements Turn {
             .next(before, owned);
     group.rows.progress.put(memberId, after);
     group.timeRevocation(memberId, member, before, after, nowMs);
-    // Who brings another epoch than its own has joined, or missed the last answer.
+    // A member whose epoch differs from the stored one has just joined or missed the last response.
     boolean tellsTasks =
         request.body().memberEpoch() != before.epoch()
             || request.isJoin()

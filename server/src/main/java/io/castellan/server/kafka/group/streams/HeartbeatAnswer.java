@@ -11,9 +11,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a member what it shall do now, and what else is to be known of its group. */
+/**
+ * Builds a StreamsGroupHeartbeat response with the member's tasks, the group's statuses and the
+ * endpoint information.
+ */
 final class HeartbeatAnswer {
-  /** The first version whose clients know {@link Status.Code#MISSING_CLIENT_TAGS}. */
+  /** The first request version that supports {@link Status.Code#MISSING_CLIENT_TAGS}. */
   private static final int KNOWS_TAGS = 1;
 
   private final GroupCore group;
@@ -30,14 +33,16 @@ final class HeartbeatAnswer {
   }
 
   /**
-   * Build it.
+   * Builds the response.
    *
-   * @param tellsTasks whether the member is told its tasks, which it remembers otherwise
+   * @param tellsTasks whether to include the assignment; otherwise the member keeps its previous
+   *     one
    */
   HeartbeatOutcome build(boolean tellsTasks, long nowMs) throws Refusal {
     Topology topology = group.rows.topology();
     if (topology == null) {
-      throw new IllegalStateException("a member without a topology: " + request.memberId());
+      throw new IllegalStateException(
+          "Streams group has a member but no topology: " + request.memberId());
     }
     TopologyPlan plan = group.planning.of(topology);
     StreamsSettings settings = group.settings();
@@ -50,7 +55,7 @@ final class HeartbeatAnswer {
             request.memberId(),
             progress.epoch(),
             settings.heartbeatIntervalMs(),
-            0, // never set by stock either
+            0, // Apache Kafka does not set this field either
             settings.taskOffsetIntervalMs(),
             settings.acceptableRecoveryLag(),
             statuses(topology, plan, settings, nowMs).stream()
@@ -59,7 +64,7 @@ final class HeartbeatAnswer {
             tellsTasks ? tasks(Role.ACTIVE) : null,
             tellsTasks ? tasks(Role.STANDBY) : null,
             tellsTasks ? tasks(Role.WARMUP) : null,
-            false, // nothing here keeps descriptions
+            false, // topology descriptions are not stored
             endpointEpoch,
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null

@@ -5,14 +5,14 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import java.util.List;
 
 /**
- * What becomes of a heartbeat.
+ * The result of a StreamsGroupHeartbeat request.
  *
- * @param toCreate topics that the application needs and may have made in the name of whoever asked
+ * @param toCreate the missing internal topics, to be created on behalf of the requesting principal
  */
 public record HeartbeatOutcome(
     StreamsGroupHeartbeat.Response response, List<TopologyPlan.InternalTopic> toCreate) {
 
-  /** A refusal. */
+  /** Returns an error result. */
   public static HeartbeatOutcome refused(ErrorCode error, String message) {
     return new HeartbeatOutcome(
         new StreamsGroupHeartbeat.Response(

@@ -15,10 +15,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's heartbeat, and who sent it.
+ * A StreamsGroupHeartbeat request and its sender.
  *
- * @param clientHost the peer's address as it is shown, "/10.0.0.7"
- * @param version of the request; clients of 0 know fewer statuses
+ * @param clientHost the client address, such as "/10.0.0.7"
+ * @param version the request version; version 0 supports fewer status codes
  */
 public record HeartbeatRequest(
     StreamsGroupHeartbeat.Request body, String clientId, String clientHost, int version) {
@@ -31,7 +31,7 @@ public record HeartbeatRequest(
     return body.memberEpoch() == Seating.JOINS;
   }
 
-  /** The tasks that the member says it has; null when it does not say. */
+  /** Returns the tasks that the member reports owning; null if they are not reported. */
   @Nullable Map<TaskId, Role> owned() {
     if (body.activeTasks() == null || body.standbyTasks() == null || body.warmupTasks() == null) {
       return null;
@@ -50,7 +50,7 @@ public record HeartbeatRequest(
     }
   }
 
-  /** The member as it describes itself; what it does not repeat stays as it was. */
+  /** Merges the request into the member's metadata. Omitted fields keep their values. */
   MemberMetadata member(@Nullable MemberMetadata before) {
     Request.Topology topology = body.topology();
     Request.Endpoint endpoint = body.userEndpoint();
@@ -74,7 +74,7 @@ public record HeartbeatRequest(
             : before == null ? List.of() : before.clientTags());
   }
 
-  /** What the application runs; null when the member does not say. */
+  /** Returns the application's topology; null if the request has none. */
   @Nullable Topology topology() {
     Request.Topology topology = body.topology();
     return topology == null

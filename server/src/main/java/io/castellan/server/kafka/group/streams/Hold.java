@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group.streams;
 
 /**
- * How a member has a task.
+ * The role in which a task is assigned to a member.
  *
- * @param epoch of the assignment by which it got an active one: whoever commits at an older epoch
- *     does not know of it yet; 0 for the others
+ * @param epoch the assignment epoch of an active task, used to fence offset commits with an older
+ *     epoch; 0 for other roles
  */
 public record Hold(Role role, int epoch) {
-  /** A copy of state. */
+  /** Returns the entry for a standby or warm-up task. */
   static Hold copy(Role role) {
     return new Hold(role, 0);
   }

@@ -8,45 +8,45 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group knows and does not write down: the next coordinator is told it anew by the members.
- * Owned by its group.
+ * The state of a streams group that is not written to the log. A new coordinator rebuilds it from
+ * heartbeats. Owned by its group.
  */
 final class LiveState {
-  /** Until when members have to be heard of. */
+  /** The session deadlines of the members. */
   final Deadlines sessions = new Deadlines();
 
-  /** Until when members have to have given up what they shall not have. */
+  /** The deadlines by which members must have revoked their tasks. */
   final Deadlines revocations = new Deadlines();
 
-  /** Until when the first members wait for others; 0 when they do not. */
+  /** The end of the initial rebalance delay; 0 if it is not running. */
   long gatheringUntilMs;
 
   /**
-   * When tasks may be assigned anew. Not by the time that the log has of the last assignment: it is
-   * another broker's, whose clock may be hours ahead.
+   * The earliest time of the next task assignment. It is not derived from the stored assignment
+   * timestamp, which may come from a broker whose clock is hours ahead.
    */
   long assignNotBeforeMs;
 
-  /** Grows whenever it may be another process that answers queries for some partition. */
+  /** Incremented whenever the mapping of endpoints to partitions may have changed. */
   int endpointEpoch;
 
-  /** Who asked for the end of the application; null for nobody. */
+  /** The member that requested an application shutdown, or null. */
   @Nullable String shutdownRequester;
 
   private final Map<String, Map<TaskId, Long>> offsets = new HashMap<>();
   private final Map<String, Map<TaskId, Long>> endOffsets = new HashMap<>();
 
-  /** How far the state of a member's tasks is, as it said. */
+  /** Returns the task offsets that the member last reported. */
   Map<TaskId, Long> offsetsOf(String memberId) {
     return offsets.getOrDefault(memberId, Map.of());
   }
 
-  /** Where their changelogs end, as it said. */
+  /** Returns the changelog end offsets that the member last reported. */
   Map<TaskId, Long> endOffsetsOf(String memberId) {
     return endOffsets.getOrDefault(memberId, Map.of());
   }
 
-  /** A member says how far it is; null for no news. */
+  /** Stores a member's reported task offsets and end offsets; null means unchanged. */
   void setOffsets(
       String memberId, @Nullable List<TaskOffset> now, @Nullable List<TaskOffset> ends) {
     if (now != null) {
@@ -69,7 +69,7 @@ final class LiveState {
     forgetTasks(memberId);
   }
 
-  /** Forget all but until when it has to be heard of. */
+  /** Removes all state of a member except its session deadline. */
   void forgetTasks(String memberId) {
     revocations.clear(memberId);
     offsets.remove(memberId);

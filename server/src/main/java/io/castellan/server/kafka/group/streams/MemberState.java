@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.group.streams;
 
-/** How far a member is on its way to its target; the codes are those of its record. */
+/** The reconciliation state of a streams group member, with the codes stored in its record. */
 public enum MemberState {
-  /** It has what it shall have. */
+  /** The member is fully reconciled with the target assignment of its epoch. */
   STABLE(0),
-  /** It has to give tasks up first. */
+  /** The member must revoke tasks before it can advance. */
   UNREVOKED_TASKS(1),
-  /** It waits for tasks that others give up. */
+  /** The member is waiting for tasks that their previous owners have not yet revoked. */
   UNRELEASED_TASKS(2),
-  /** A later release knows; it has to join again without tasks. */
+  /** A state written by a later release. The member must rejoin without tasks. */
   UNKNOWN(127);
 
   private final byte code;

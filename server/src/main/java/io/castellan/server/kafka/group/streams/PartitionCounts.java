@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * How many partitions the topics of a topology have, and those that are to be made shall have. A
- * repartition topic has as many as the largest topic that the writing subtopology reads, unless the
- * application says how many; so counts spread through the topology, from the sources on.
+ * Computes the partition counts of a topology's topics, including those to be created. Unless the
+ * application fixes its count, a repartition topic gets as many partitions as the largest input of
+ * the subtopology that writes it. Counts therefore propagate downstream from the source topics.
  */
 final class PartitionCounts {
   private final List<Subtopology> subtopologies;
@@ -28,16 +28,16 @@ final class PartitionCounts {
   private final Map<String, Integer> wanted = new HashMap<>();
 
   /**
-   * For a topology.
+   * Creates the counts for a topology.
    *
-   * @param existing partitions of a topic of the cluster; 0 when it does not exist
+   * @param existing returns a topic's partition count in the cluster; 0 if it does not exist
    */
   PartitionCounts(List<Subtopology> subtopologies, ToIntFunction<String> existing) {
     this.subtopologies = subtopologies;
     this.existing = existing;
   }
 
-  /** Partitions of a topic that some subtopology reads. */
+  /** Returns the partition count of an input topic. */
   int of(String topic) throws Refusal {
     int count = countOrZero(topic);
     if (count == 0) {
@@ -46,24 +46,26 @@ final class PartitionCounts {
     return count;
   }
 
-  /** What a repartition topic shall have, whatever it has. */
+  /**
+   * Returns the partition count that a repartition topic needs, regardless of its current count.
+   */
   int wanted(String topic) {
     return Objects.requireNonNull(wanted.get(topic), topic);
   }
 
-  /** Whether the application says how many partitions its topic has. */
+  /** Returns whether the application specifies the topic's partition count. */
   static boolean isFixed(TopicInfo topic) {
     return topic.partitions() > 0;
   }
 
-  /** Have a repartition topic get so many. */
+  /** Sets the partition count that a repartition topic needs. */
   void want(String topic, int count) {
     wanted.put(topic, count);
   }
 
   /**
-   * Let the counts flow down the topology, the largest first: what it reaches needs to hear of no
-   * other. A loop is no obstacle, unless nothing flows into it.
+   * Propagates counts through the topology, largest first, so each subtopology is visited once. A
+   * cycle is resolvable as long as some known count feeds into it.
    */
   void spread() throws Refusal {
     Map<String, List<Subtopology>> readers = new HashMap<>();
@@ -103,7 +105,7 @@ final class PartitionCounts {
         for (String sink : reader.repartitionSinkTopics()) {
           if (open.remove(sink)) {
             want(sink, countOrZero(topic));
-            reached.addFirst(sink); // before any smaller one
+            reached.addFirst(sink); // process it before any smaller count
           }
         }
       }
@@ -126,7 +128,7 @@ final class PartitionCounts {
     return count == null ? existing.applyAsInt(topic) : count;
   }
 
-  /** A topology that no topics could make right. */
+  /** Returns a STREAMS_INVALID_TOPOLOGY error. */
   static Refusal invalid(String message) {
     return new Refusal(ErrorCode.STREAMS_INVALID_TOPOLOGY, message);
   }

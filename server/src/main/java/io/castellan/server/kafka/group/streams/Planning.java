@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's plan in step with the cluster's topics: it is made anew when one of the topics of
- * the topology is another one, and not at every heartbeat. Owned by its group.
+ * Caches a streams group's configured topology. It is recomputed only when the topology or the
+ * metadata of one of its topics changes. Owned by its group.
  */
 final class Planning {
   private final Supplier<ClusterImage> cluster;
@@ -25,7 +25,7 @@ final class Planning {
     this.cluster = cluster;
   }
 
-  /** The plan of a topology with the topics as they are now. */
+  /** Returns the topology configured for the current cluster metadata. */
   TopologyPlan of(Topology wanted) throws Refusal {
     ClusterImage image = cluster.get();
     TopologyPlan known = plan;
@@ -44,19 +44,19 @@ final class Planning {
   }
 
   /**
-   * Whether the broker knows which topics there are. One that has just started does not, and there
-   * is one at least: that of the groups.
+   * Returns whether the broker has received topic metadata. At least the offsets topic exists, so
+   * an empty image means that it has not.
    */
   boolean knowsTopics() {
     return !cluster.get().topics().isEmpty();
   }
 
-  /** Of the topics on which the last plan depends. */
+  /** Returns the metadata hash of the topics used by the last configured topology. */
   long hash() {
     return hash;
   }
 
-  /** How many partitions a topic has; 0 when it does not exist. */
+  /** Returns a topic's partition count; 0 if it does not exist. */
   int partitionCount(String topic) {
     return partitionCount(cluster.get(), topic);
   }
@@ -67,8 +67,8 @@ final class Planning {
   }
 
   /**
-   * Tells topics apart by name, id and size. Stock's hash is another one; a coordinator that finds
-   * one that is not its own assigns once more, which moves nothing.
+   * Hashes the names, ids and partition counts of the topology's topics. Apache Kafka uses a
+   * different hash; a coordinator that finds a foreign hash reassigns once, which moves no tasks.
    */
   private static long hash(Topology topology, ClusterImage image) {
     Set<String> names = new TreeSet<>();
@@ -90,7 +90,7 @@ final class Planning {
     return hash;
   }
 
-  /** The finishing steps of SplitMix64, over a running value. */
+  /** Mixes a value into the hash, using the SplitMix64 finalizer. */
   private static long mix(long hash, long value) {
     long mixed = (hash + value + 0x9e3779b97f4a7c15L) * 0xbf58476d1ce4e5b9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;

@@ -5,12 +5,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a member has, and how far it is on its way to its target.
+ * The current assignment and reconciliation state of a streams group member.
  *
- * @param epoch that its next heartbeat is to name
- * @param previousEpoch that it names when it did not get the last answer
- * @param held what it has
- * @param revoking what it has to give up, and may still have
+ * @param epoch the member epoch
+ * @param previousEpoch the previous member epoch, accepted if the last response was lost
+ * @param held the assigned tasks
+ * @param revoking the tasks pending revocation, which the member may still run
  */
 public record Progress(
     int epoch,
@@ -19,10 +19,10 @@ public record Progress(
     SortedMap<TaskId, Hold> held,
     SortedMap<TaskId, Hold> revoking) {
 
-  /** Of a member that has just come. */
+  /** The assignment of a new member. */
   static final Progress NONE = new Progress(0, -1, MemberState.STABLE, none(), none());
 
-  /** Copies the maps. */
+  /** Makes immutable copies of the maps. */
   public Progress {
     held = Collections.unmodifiableSortedMap(new TreeMap<>(held));
     revoking = Collections.unmodifiableSortedMap(new TreeMap<>(revoking));
@@ -32,7 +32,7 @@ public record Progress(
     return Collections.emptySortedMap();
   }
 
-  /** The same at another epoch. */
+  /** Returns a copy with other epochs. */
   Progress at(int newEpoch, int newPreviousEpoch) {
     return new Progress(newEpoch, newPreviousEpoch, state, held, revoking);
   }

@@ -8,15 +8,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next step of one member towards its target.
+ * Computes a streams group member's next step towards its target assignment.
  *
- * <p>First it gives up what it shall not have; only when it says that it has is it given what is
- * new, and of that only what nobody else has still got. So an active task never has two owners, and
- * a process never has a task twice.
+ * <p>The member first revokes the tasks it must lose. Only after it acknowledges that does it get
+ * new tasks, and only those that no other member still holds. An active task thus never has two
+ * owners, and a process never holds a task twice.
  *
- * <p>A task that stays on the member in another role moves without being closed, since its state
- * lies there already: a copy becomes active at once when the former owner is gone, and an active
- * task becomes a copy while it is given up (KAFKA-9501).
+ * <p>A task that stays on the member in another role is not closed, because its state is already
+ * there. A standby becomes active as soon as the previous owner has released the task, and an
+ * active task becomes a standby while it is being revoked (KAFKA-9501).
  */
 final class Reconciliation {
   private final String memberId;
@@ -31,9 +31,11 @@ final class Reconciliation {
   private boolean waits;
 
   /**
-   * @param target what the member shall have
-   * @param targetEpoch for which that was computed
-   * @param owners who has what in the whole group
+   * Creates a reconciler for one step.
+   *
+   * @param target the member's target assignment
+   * @param targetEpoch the epoch of the target assignment
+   * @param owners the current task owners of the whole group
    */
   Reconciliation(
       String memberId,
@@ -49,11 +51,12 @@ final class Reconciliation {
   }
 
   /**
-   * The step.
+   * Computes the member's next assignment.
    *
-   * @param now where the member is
-   * @param owned what it says it has; null when it does not say, which proves nothing
-   * @return where it is to be; {@code now} itself when it cannot move
+   * @param now the current assignment
+   * @param owned the tasks that the member reports owning; null if not reported, which acknowledges
+   *     nothing
+   * @return the next assignment, or the current instance if the member cannot advance
    */
   Progress next(Progress now, @Nullable Map<TaskId, Role> owned) throws Refusal {
     return switch (now.state()) {
@@ -79,7 +82,7 @@ final class Reconciliation {
       decide(task, now.held().get(task), target.get(task));
     }
     if (hasAny(owned, revoked)) {
-      // What was granted waits until the rest is given up; a copy that was to become active stays.
+      // New tasks wait until the revocation completes; a standby to be promoted stays a standby.
       granted.forEach(
           (task, hold) -> {
             Hold before = now.held().get(task);
@@ -104,7 +107,7 @@ final class Reconciliation {
     } else if (has != null && has.role() == Role.ACTIVE) {
       revoked.put(task, has);
       if (wanted == Role.STANDBY && isFree(task, wanted)) {
-        kept.put(task, Hold.copy(wanted)); // its state is here
+        kept.put(task, Hold.copy(wanted)); // its state is already on this member
       } else {
         waits = true;
       }
@@ -116,7 +119,7 @@ final class Reconciliation {
     } else if (wanted == Role.ACTIVE) {
       granted.put(task, new Hold(wanted, targetEpoch));
     } else if (has != null) {
-      kept.put(task, Hold.copy(wanted)); // one kind of copy is as good as the other
+      kept.put(task, Hold.copy(wanted)); // standby and warm-up roles are interchangeable
     } else {
       granted.put(task, Hold.copy(wanted));
     }
@@ -134,7 +137,7 @@ final class Reconciliation {
     return true;
   }
 
-  /** Whether a member may still have one of the tasks in the role that it is to give up. */
+  /** Returns whether the member may still own any of the tasks in the role that it must revoke. */
   private static boolean hasAny(@Nullable Map<TaskId, Role> owned, SortedMap<TaskId, Hold> tasks) {
     if (tasks.isEmpty()) {
       return false;

@@ -2,29 +2,29 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 
-/** A request that a group does not grant, with what its client is told. */
+/** Rejects a streams group request with an error code and a message for the client. */
 public final class Refusal extends Exception {
   private static final long serialVersionUID = 1;
 
   private final ErrorCode code;
 
-  /** With a text for a person. */
+  /** Creates an exception with an error code and a human-readable message. */
   public Refusal(ErrorCode code, String message) {
-    super(message, null, false, false); // a value: where it was made tells nothing
+    super(message, null, false, false); // an expected result, so no stack trace is needed
     this.code = code;
   }
 
-  /** The member has to begin anew. */
+  /** Returns a FENCED_MEMBER_EPOCH error, which makes the member rejoin. */
   static Refusal fenced(String message) {
     return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
   }
 
-  /** The protocol's error. */
+  /** Returns the protocol error code. */
   public ErrorCode code() {
     return code;
   }
 
-  /** What the client is told. */
+  /** Returns the error message for the client; never null. */
   public String text() {
     String message = getMessage();
     return message == null ? "" : message;

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.group.streams;
 
-/** As what a member has a task. */
+/** The role in which a streams task is assigned to a member. */
 public enum Role {
-  /** It processes the records; one member of the group does. */
+  /** Processes the task's records. Each task is active on one member. */
   ACTIVE,
-  /** It keeps a copy of the state. */
+  /** Maintains a replica of the task's state. */
   STANDBY,
-  /** It builds a copy of the state, to become active with it. */
+  /** Restores the task's state in order to become active later. */
   WARMUP
 }

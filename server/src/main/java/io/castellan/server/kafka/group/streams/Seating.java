@@ -4,21 +4,25 @@ import io.castellan.kafka.protocol.ErrorCode;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out in whose place a member speaks. Changes nothing. */
+/**
+ * Validates the member id, instance id and member epoch of a streams group heartbeat. Has no side
+ * effects.
+ */
 final class Seating {
-  /** The epoch that a member brings which joins. */
+  /** The member epoch of a join request. */
   static final int JOINS = 0;
 
-  /** The epoch that a member brings which leaves. */
+  /** The member epoch of a leave request. */
   static final int LEAVES = -1;
 
-  /** The epoch that a static member brings which leaves and will be back; it keeps its tasks. */
+  /** The member epoch of a static member that leaves temporarily and keeps its tasks. */
   static final int AWAY = -2;
 
   /**
-   * A place in the group.
+   * The member that a heartbeat comes from.
    *
-   * @param predecessor whose tasks a static member takes over under its new id; null but then
+   * @param predecessor the old member id of a static member that rejoins with a new id; otherwise
+   *     null
    */
   record Seat(String memberId, @Nullable String predecessor) {}
 
@@ -31,10 +35,10 @@ final class Seating {
   }
 
   /**
-   * The place of a member that joins or is alive.
+   * Validates a join or regular heartbeat and identifies its member.
    *
-   * @param owned what it says it has; null when it does not say
-   * @param maxSize how many members there may be
+   * @param owned the tasks that the member reports owning; null if not reported
+   * @param maxSize the maximum group size
    */
   Seat find(
       String memberId,
@@ -53,9 +57,8 @@ final class Seating {
   }
 
   /**
-   * The place of a member that joins. A member that is known begins anew: it was told to, or has
-   * never heard that it was let in. It has given up its tasks, and goes on with those that it shall
-   * have (KAFKA-19233).
+   * Validates a join. An existing member may rejoin, because it was fenced or its join response was
+   * lost. It has given up its tasks and continues with its assignment (KAFKA-19233).
    */
   private Seat join(
       String memberId, @Nullable String instanceId, @Nullable String holder, int maxSize)
@@ -79,7 +82,7 @@ final class Seating {
     return new Seat(memberId, null);
   }
 
-  /** Whether a member that leaves is one. */
+  /** Validates the identity of a member that leaves. */
   void checkLeaver(String memberId, @Nullable String instanceId) throws Refusal {
     checkHolder(memberId, instanceId, instanceId == null ? memberId : rows.memberOf(instanceId));
   }
@@ -103,7 +106,10 @@ final class Seating {
     }
   }
 
-  /** The current epoch, or the one before by a member that has missed the last answer. */
+  /**
+   * Accepts the current member epoch, or the previous one from a member that missed the last
+   * response.
+   */
   private void checkEpoch(String memberId, int epoch, @Nullable Map<TaskId, Role> owned)
       throws Refusal {
     Progress now = rows.progressOf(memberId);

@@ -1,27 +1,27 @@
 package io.castellan.server.kafka.group.streams;
 
 /**
- * Something that a member is told of its group beside its tasks.
+ * A status that a heartbeat response reports about the streams group.
  *
- * @param detail for a person
+ * @param detail a human-readable explanation
  */
 public record Status(Code code, String detail) {
 
-  /** What, by the protocol's code. */
+  /** The status codes of the protocol. */
   public enum Code {
-    /** Others run a later version of the application. */
+    /** The member's topology epoch is behind the group's. */
     STALE_TOPOLOGY(0),
-    /** The application reads topics that do not exist. */
+    /** Some source topics do not exist. */
     MISSING_SOURCE_TOPICS(1),
-    /** Topics that belong together differ in their partition counts. */
+    /** Copartitioned or internal topics have wrong partition counts. */
     INCORRECTLY_PARTITIONED_TOPICS(2),
-    /** The coordinator is making topics of the application's own. */
+    /** Some internal topics are missing and being created. */
     MISSING_INTERNAL_TOPICS(3),
-    /** A member asked for all to end. */
+    /** A member requested a shutdown of the whole application. */
     SHUTDOWN_APPLICATION(4),
-    /** Tasks are not assigned yet, so that more members may come. */
+    /** The task assignment is delayed by the initial rebalance delay or the assignment interval. */
     ASSIGNMENT_DELAYED(5),
-    /** Copies of state are to be spread by tags that the member has not got. */
+    /** The member lacks client tags that rack-aware standby assignment requires. */
     MISSING_CLIENT_TAGS(6);
 
     private final byte code;
@@ -30,7 +30,7 @@ public record Status(Code code, String detail) {
       this.code = (byte) code;
     }
 
-    /** As it stands in an answer. */
+    /** Returns the code used on the wire. */
     public byte code() {
       return code;
     }

@@ -13,32 +13,32 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says who shall have which task, so that little moves and all have alike much to do.
+ * A sticky, balanced task assignor for streams groups.
  *
- * <p>Active tasks come first. Everybody's share is the even one, or one more for as many members as
- * tasks are left over; within it they keep what they have. What is then without an owner goes where
- * its state is, else to the idlest. Copies of state (standby tasks) all stay at first, and missing
- * ones are added; then they are moved from the busy to the idle, as long as that makes the two more
- * equal. So an assignment that is given in again comes out unchanged.
+ * <p>Active tasks are assigned first. Each member's quota is the even share, plus one for as many
+ * members as there are tasks left over, and members keep their tasks up to that quota. An
+ * unassigned task goes to a member that has its state, or else to the least loaded member. Existing
+ * standby tasks are kept and missing ones added; then standbys move from loaded to idle members
+ * while that improves balance. Running the assignor on its own result changes nothing.
  *
- * <p>Processes may have tags, such as the zone that they run in. The more different values there
- * are among those that have a task, the better: that goes before equal work for copies, and never
- * costs an active task its place.
+ * <p>Processes may have tags, such as their zone. The assignor maximizes the number of distinct tag
+ * values among the hosts of a task. For standbys that takes priority over balance, but it never
+ * moves an active task.
  */
 final class StickyAssignor {
   static final String NAME = "sticky";
 
-  /** All tasks of a partition side by side, so that each subtopology is spread over members. */
+  /** Orders tasks by partition first, so that each subtopology is spread across members. */
   private static final Comparator<TaskId> BY_PARTITION =
       Comparator.comparingInt(TaskId::partition).thenComparing(TaskId::subtopology);
 
   /**
-   * A member as it comes in.
+   * A member as input to the assignor.
    *
-   * @param before its target so far
-   * @param offsets how far the state on its disk is, for each task that it has some of
-   * @param tags the values of its process's tags, in the same order for all; empty for what it
-   *     lacks
+   * @param before the member's previous target assignment
+   * @param offsets the offset of the local state of each task for which the member has state
+   * @param tags the tag values of its process, in the same order for all members; empty strings for
+   *     missing tags
    */
   record Candidate(
       String memberId,
@@ -47,13 +47,13 @@ final class StickyAssignor {
       Map<TaskId, Long> offsets,
       List<String> tags) {}
 
-  /** Somebody with state of a task; the further it is, the less is to be read again. */
+  /** A member that has local state for a task. Greater progress means less to restore. */
   private record Trace(Member member, long progress) {
     static final long STANDBY = Long.MAX_VALUE;
     static final long ACTIVE = STANDBY - 1;
   }
 
-  /** A standby task at its place. */
+  /** A standby task and the member it is assigned to. */
   private record Copy(TaskId task, Member member) {}
 
   private final Workload workload;
@@ -84,13 +84,13 @@ final class StickyAssignor {
   }
 
   /**
-   * Assign.
+   * Computes the target assignment.
    *
-   * @param members of the group; their order decides nothing
-   * @param subtopologies with how many tasks each has
-   * @param standbyReplicas how many copies of each state there shall be besides the active one;
-   *     there are fewer when there are not as many other processes
-   * @return every member's tasks
+   * @param members the group members; their order does not affect the result
+   * @param subtopologies the subtopologies with their task counts
+   * @param standbyReplicas the number of standbys per stateful task; fewer are assigned if there
+   *     are not enough other processes
+   * @return the tasks by member id
    */
   static Map<String, SortedMap<TaskId, Role>> assign(
       List<Candidate> members, List<TopologyPlan.Part> subtopologies, int standbyReplicas) {
@@ -118,7 +118,7 @@ final class StickyAssignor {
 
   // ---- active tasks ----
 
-  /** What a member may have: the even share, and some of them one more. */
+  /** The active task quota: an even share for every member, and one more for some. */
   private final class Share {
     private final int even;
     private int leftOver;
@@ -128,7 +128,7 @@ final class StickyAssignor {
       leftOver = taskCount % workload.members().size();
     }
 
-    /** Give it, unless the member has its share. */
+    /** Assigns the task unless the member has reached its quota, and returns whether it did. */
     boolean give(TaskId task, Member member) {
       if (member.load() > even || (member.load() == even && leftOver == 0)) {
         return false;
@@ -161,12 +161,15 @@ final class StickyAssignor {
     for (TaskId task : free) {
       Member idlest = workload.idlestWithout(task);
       if (idlest == null || !share.give(task, idlest)) {
-        throw new IllegalStateException("The shares are smaller than the work: " + task);
+        throw new IllegalStateException("No member has quota left for active task " + task);
       }
     }
   }
 
-  /** Another thread of a process has the same disk, so it is as good when the first is busy. */
+  /**
+   * Assigns the task to a member with local state, or to another thread of the same process, which
+   * shares its state directory.
+   */
   private boolean giveToTrace(TaskId task, Share share) {
     for (Trace trace : tracesOf(task)) {
       if (share.give(task, trace.member) || share.give(task, trace.member.process.idlest())) {
@@ -197,7 +200,8 @@ final class StickyAssignor {
   }
 
   /**
-   * Copy it to at most so many members that have come at least so far with it; says to how many.
+   * Adds standbys on members whose local state has at least the given progress, up to the limit,
+   * and returns how many were added.
    */
   private int copyToTraces(TaskId task, int most, long progress) {
     int count = 0;
@@ -218,8 +222,8 @@ final class StickyAssignor {
   }
 
   /**
-   * Move copies to where tags differ more; tells whether any did. Each move adds a value to those
-   * that have the task, and none that levels takes one away, so it ends.
+   * Moves standbys to increase tag diversity and returns whether any moved. Each move adds a
+   * distinct tag value and balancing never removes one, so the alternation terminates.
    */
   private boolean spreadCopies() {
     boolean moved = false;
@@ -242,8 +246,8 @@ final class StickyAssignor {
   }
 
   /**
-   * Move copies from the busy to the idle, the newest first: nothing is lost with them. It ends, as
-   * every move makes two loads more equal and no other less.
+   * Moves standbys from loaded to idle members, newest first because those have no state to lose.
+   * Terminates because every move reduces the imbalance.
    */
   private void levelCopies() {
     boolean moved = true;

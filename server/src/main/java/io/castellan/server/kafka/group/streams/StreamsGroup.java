@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of one streams application, whose tasks the coordinator assigns (KIP-1071). Owned by
- * its shard's lane.
+ * A streams group (KIP-1071): the members of one Kafka Streams application, whose tasks the
+ * coordinator assigns. Owned by its shard's lane.
  */
 public final class StreamsGroup implements ModernGroup {
   private static final String PROTOCOL_TYPE = "streams";
@@ -33,9 +33,11 @@ public final class StreamsGroup implements ModernGroup {
   private final GroupCore core;
 
   /**
-   * @param seat its place in the shard
-   * @param settings of a group, by its name; asked at every heartbeat, so that changes count
-   * @param cluster which topics there are
+   * Creates an empty group.
+   *
+   * @param settings looks up a group's config by id; called on every heartbeat, so changes take
+   *     effect immediately
+   * @param cluster supplies the current cluster metadata
    */
   public StreamsGroup(
       String id,
@@ -60,7 +62,7 @@ public final class StreamsGroup implements ModernGroup {
     core.assign(nowMs);
   }
 
-  /** A member joins, is alive or leaves; it is answered when the log has what follows. */
+  /** Handles a StreamsGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
       HeartbeatRequest request, Consumer<HeartbeatOutcome> answer, long nowMs, Effects out) {
     journal.take(
@@ -71,17 +73,17 @@ public final class StreamsGroup implements ModernGroup {
         out);
   }
 
-  /** What there is to tell of the group. */
+  /** Returns the group's description for StreamsGroupDescribe. */
   public GroupPicture describe() {
     return GroupPicture.of(core);
   }
 
-  /** What the log knows of the group. */
+  /** Returns the group's persistent state. */
   StreamsTables rows() {
     return core.rows;
   }
 
-  // ---- as any group ----
+  // ---- Group interface ----
 
   @Override
   public String id() {
@@ -126,7 +128,10 @@ public final class StreamsGroup implements ModernGroup {
     return topics;
   }
 
-  /** Of a group without members since the last one left, as for consumer groups. */
+  /**
+   * Returns the retention rule. As for consumer groups, retention of an empty group starts when the
+   * last member left.
+   */
   @Override
   public Retention retention() {
     if (isEmpty()) {
@@ -155,7 +160,7 @@ public final class StreamsGroup implements ModernGroup {
         : ErrorCode.STALE_MEMBER_EPOCH;
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   @Override
   public void load(short keyVersion, String name, @Nullable ByteBuf value) {
@@ -189,7 +194,7 @@ public final class StreamsGroup implements ModernGroup {
     return journal.tombstones(core.rows.tombstones());
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {
@@ -203,7 +208,8 @@ public final class StreamsGroup implements ModernGroup {
   public void onTime(long nowMs, Effects out) {
     List<String> late = new ArrayList<>(core.live.sessions.takeDue(nowMs));
     late.addAll(core.live.revocations.takeDue(nowMs));
-    late.forEach(core.live.sessions::clear); // Expiry spares those that have a session again
+    // the expiry operation keeps members that have a session again
+    late.forEach(core.live.sessions::clear);
 
     boolean gathered = core.live.gatheringUntilMs > 0 && !core.isGathering(nowMs);
     if (gathered) {

@@ -14,7 +14,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Streams groups as records of {@code __consumer_offsets}: the versions of stock 4.4. */
+/**
+ * Converts streams group state to and from {@code __consumer_offsets} records, in the versions of
+ * Apache Kafka 4.4.
+ */
 final class StreamsRecords {
   static final short GROUP = 17;
   static final short MEMBER = 19;
@@ -27,19 +30,19 @@ final class StreamsRecords {
 
   private StreamsRecords() {}
 
-  /** A record about the whole group. */
+  /** Builds a group-level record. */
   static CoordinatorRecord ofGroup(short kind, String groupId, @Nullable Record value) {
     return RecordForm.record(kind, new StreamsGroupRecord.GroupKey(groupId), VALUE_VERSION, value);
   }
 
-  /** A record about a member. */
+  /** Builds a member-level record. */
   static CoordinatorRecord ofMember(
       short kind, String groupId, String memberId, @Nullable Record value) {
     return RecordForm.record(
         kind, new StreamsGroupRecord.MemberKey(groupId, memberId), VALUE_VERSION, value);
   }
 
-  // ---- targets ----
+  // ---- target assignment ----
 
   static TargetMember target(SortedMap<TaskId, Role> tasks) {
     return new TargetMember(
@@ -68,7 +71,7 @@ final class StreamsRecords {
     }
   }
 
-  /** The tasks of one role, as partitions by subtopology. */
+  /** Returns the partitions of the tasks with the given role, by subtopology. */
   static SortedMap<String, List<Integer>> partitions(Map<TaskId, Role> tasks, Role role) {
     SortedMap<String, List<Integer>> partitions = new TreeMap<>();
     tasks.forEach(
@@ -82,7 +85,7 @@ final class StreamsRecords {
     return partitions;
   }
 
-  // ---- progress ----
+  // ---- current assignment ----
 
   static CurrentMember progress(Progress progress) {
     return new CurrentMember(
@@ -142,7 +145,7 @@ final class StreamsRecords {
     for (HeldTaskIds part : ids) {
       List<Integer> epochs = part.assignmentEpochs();
       for (int i = 0; i < part.partitions().size(); i++) {
-        // Releases before 4.3 wrote none: then a task counts as got with the member's epoch.
+        // Releases before 4.3 stored no assignment epochs, so default to the member epoch.
         int since = epochs != null && i < epochs.size() ? epochs.get(i) : member.memberEpoch();
         held.put(
             new TaskId(part.subtopologyId(), part.partitions().get(i)),

@@ -3,14 +3,15 @@ package io.castellan.server.kafka.group.streams;
 import java.util.List;
 
 /**
- * What a group is held to: its own {@code streams.*} settings, else the broker's {@code
- * group.streams.*}.
+ * The effective config of a streams group: its own {@code streams.*} configs, falling back to the
+ * broker's {@code group.streams.*}.
  *
- * @param maxSize how many members it may have
- * @param acceptableRecoveryLag how far behind a copy of state may be and yet count as complete
- * @param initialRebalanceDelayMs how long the first member of an empty group waits for others
- * @param assignmentIntervalMs how often at most tasks are assigned anew
- * @param rackTags the tags by which copies of state shall be spread
+ * @param maxSize the maximum number of members
+ * @param acceptableRecoveryLag the maximum lag at which a task's state counts as caught up
+ * @param initialRebalanceDelayMs how long the first assignment of an empty group waits for more
+ *     members
+ * @param assignmentIntervalMs the minimum time between task assignments
+ * @param rackTags the client tags across which standby tasks are spread
  */
 public record StreamsSettings(
     int sessionTimeoutMs,

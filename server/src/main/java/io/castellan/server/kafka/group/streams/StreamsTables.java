@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the log knows of a streams group, and what follows from it. Owned by its group. */
+/** The persistent state of a streams group and the indexes derived from it. Owned by its group. */
 final class StreamsTables {
-  /** Of a group that has just been made; its first member takes it to the next one. */
+  /** The epoch of a new group. The first member to join bumps it. */
   private static final int FIRST_EPOCH = 1;
 
   private static final Metadata NEW_GROUP = new Metadata(FIRST_EPOCH, 0, -1, List.of(), -1, -1);
@@ -97,9 +97,9 @@ final class StreamsTables {
     return member == null ? null : member.processId();
   }
 
-  // ---- the group ----
+  // ---- group ----
 
-  /** What the application runs; null before the first member. */
+  /** Returns the application's topology; null before the first member joins. */
   @Nullable Topology topology() {
     return topology.get(groupId);
   }
@@ -110,7 +110,7 @@ final class StreamsTables {
 
   // ---- members ----
 
-  /** The member of an instance id, or null. */
+  /** Returns the member id of the static member with the instance id, or null. */
   @Nullable String memberOf(String instanceId) {
     return staticMembers.get(instanceId);
   }
@@ -131,7 +131,7 @@ final class StreamsTables {
     members.remove(memberId);
   }
 
-  // ---- the log ----
+  // ---- persistence ----
 
   boolean isEmpty() {
     return !group.isThere()
@@ -143,9 +143,9 @@ final class StreamsTables {
   }
 
   /**
-   * Take in a record.
+   * Applies a record during log replay.
    *
-   * @param memberId empty when it concerns the whole group
+   * @param memberId empty for a group-level record
    */
   void load(short kind, String memberId, @Nullable ByteBuf value) {
     switch (kind) {
@@ -161,7 +161,7 @@ final class StreamsTables {
         CurrentMember member = read(CurrentMember.class, value);
         progress.load(memberId, member == null ? null : StreamsRecords.progress(member));
       }
-      default -> {} // a later release's, which is not ours to read
+      default -> {} // ignore record types that Castellan does not use
     }
   }
 
@@ -169,7 +169,7 @@ final class StreamsTables {
     return value == null ? null : RecordForm.read(type, value);
   }
 
-  /** What takes the group out of the log. */
+  /** Returns the tombstones that delete the group. */
   List<CoordinatorRecord> tombstones() {
     List<CoordinatorRecord> records = new ArrayList<>();
     progress.rows().keySet().forEach(id -> records.add(progress.tombstone(id)));

@@ -1,10 +1,9 @@
 package io.castellan.server.kafka.group.streams;
 
 /**
- * A task: one partition of everything that a subtopology reads.
+ * Identifies a streams task: one partition of all input topics of a subtopology.
  *
- * @param subtopology its id in the topology
- * @param partition its number
+ * @param subtopology the subtopology id
  */
 public record TaskId(String subtopology, int partition) implements Comparable<TaskId> {
   @Override

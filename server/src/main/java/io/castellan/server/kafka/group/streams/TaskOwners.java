@@ -8,18 +8,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has each task, or may still have it. Kept up to date with every member's progress, so that a
- * heartbeat costs what its own tasks are and not what the group is.
+ * An index from each task to the members that hold it, including pending revocations. Updated on
+ * every assignment change, so the cost of a heartbeat depends on the member's tasks and not on the
+ * group size.
  */
 final class TaskOwners {
-  /** A member that has a task. */
+  /** A member that holds a task in some role. */
   record Owner(String memberId, Role role) {}
 
   private final Function<String, @Nullable String> processes;
   private final Map<TaskId, List<Owner>> owners = new HashMap<>();
 
   /**
-   * @param processes tells the process of a member
+   * Creates an empty index.
+   *
+   * @param processes returns the process id of a member
    */
   TaskOwners(Function<String, @Nullable String> processes) {
     this.processes = processes;

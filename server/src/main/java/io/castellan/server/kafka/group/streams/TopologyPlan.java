@@ -5,23 +5,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a topology comes to with the topics that there are.
+ * A topology resolved against the cluster's topics.
  *
- * @param parts its subtopologies by id; empty when topics are missing that only the user can make,
- *     or are wrongly partitioned
- * @param toCreate internal topics that are missing
- * @param problem why no task can run yet; null when they can
+ * @param parts the subtopologies, sorted by id; empty if source topics are missing or topics are
+ *     incorrectly partitioned
+ * @param toCreate the missing internal topics
+ * @param problem the reason why tasks cannot run yet; null if they can
  */
 public record TopologyPlan(
     List<Part> parts, List<InternalTopic> toCreate, @Nullable Status problem) {
 
   /**
-   * A subtopology.
+   * A subtopology resolved against the cluster's topics.
    *
-   * @param taskCount the most partitions of a topic that it reads
-   * @param isStateful whether it has state, and so copies of it
-   * @param inputs the topics that it reads
-   * @param internalCounts how many partitions each of its internal topics has or is to have
+   * @param taskCount the maximum partition count of its input topics
+   * @param isStateful whether it has changelog topics, and so can have standby tasks
+   * @param inputs its source and repartition source topics
+   * @param internalCounts the required partition count of each of its internal topics
    */
   public record Part(
       String id,
@@ -31,20 +31,20 @@ public record TopologyPlan(
       Map<String, Integer> internalCounts) {}
 
   /**
-   * A topic that the coordinator makes for the application.
+   * An internal topic that the coordinator creates for the application.
    *
-   * @param replicationFactor -1 for the broker's default
-   * @param config its own settings, as the application wishes
+   * @param replicationFactor -1 for the broker default
+   * @param config the topic configs requested by the application
    */
   public record InternalTopic(
       String name, int partitionCount, int replicationFactor, Map<String, String> config) {}
 
-  /** Whether tasks can run. */
+  /** Returns whether tasks can be assigned. */
   public boolean isReady() {
     return problem == null;
   }
 
-  /** A subtopology; null when there is none of this id. */
+  /** Returns the subtopology with the id, or null. */
   @Nullable Part part(String id) {
     for (Part part : parts) {
       if (part.id.equals(id)) {

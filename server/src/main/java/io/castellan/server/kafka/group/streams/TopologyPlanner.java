@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a topology against the topics that there are: says which internal topics it needs and of
- * what size, and what stands in the way of its tasks. Made for one plan.
+ * Resolves a topology against the cluster's topics: determines the required internal topics, their
+ * partition counts, and any problem that prevents tasks from running. Each instance is used once.
  */
 final class TopologyPlanner {
   private static final int NAMED_TOPICS = 3;
@@ -28,7 +28,10 @@ final class TopologyPlanner {
   private final ToIntFunction<String> existing;
   private final PartitionCounts counts;
 
-  /** Internal topics as they have to be, by name; stock names them in the order of such a map. */
+  /**
+   * The required internal topics by name. A HashMap, so that status messages list them in the same
+   * order as Apache Kafka.
+   */
   private final Map<String, InternalTopic> needed = new HashMap<>();
 
   private TopologyPlanner(List<Subtopology> subtopologies, ToIntFunction<String> existing) {
@@ -38,10 +41,10 @@ final class TopologyPlanner {
   }
 
   /**
-   * Plan.
+   * Configures a topology.
    *
-   * @param existing partitions of a topic of the cluster; 0 when it does not exist
-   * @throws Refusal when no topics could ever make the topology right
+   * @param existing returns a topic's partition count in the cluster; 0 if it does not exist
+   * @throws Refusal if the topology is invalid regardless of which topics exist
    */
   static TopologyPlan plan(Topology topology, ToIntFunction<String> existing) throws Refusal {
     List<Subtopology> sorted = new ArrayList<>(topology.subtopologies());
@@ -51,7 +54,10 @@ final class TopologyPlanner {
     return obstacle == null ? planner.plan() : new TopologyPlan(List.of(), List.of(), obstacle);
   }
 
-  /** What only the user can put right; null when there is nothing. */
+  /**
+   * Returns the status for missing or incorrectly copartitioned source topics, which only the user
+   * can fix; null if there are none.
+   */
   private @Nullable Status obstacle() throws Refusal {
     Set<String> missing = new TreeSet<>();
     subtopologies.forEach(part -> missing.addAll(part.sourceTopics()));
@@ -110,7 +116,8 @@ final class TopologyPlanner {
       internal.put(topic.name(), need(topic, counts.wanted(topic.name())));
     }
     for (TopicInfo topic : part.stateChangelogTopics()) {
-      if (!part.sourceTopics().contains(topic.name())) { // else a source is its own changelog
+      if (!part.sourceTopics().contains(topic.name())) {
+        // otherwise the source topic doubles as the changelog
         internal.put(topic.name(), need(topic, taskCount));
       }
     }
@@ -143,7 +150,7 @@ final class TopologyPlanner {
             topic.name(), topic.partitionCount(), found));
   }
 
-  /** The first of them, and how many more there are. */
+  /** Lists the first few topics and the number of remaining ones. */
   private static String some(Collection<String> topics) {
     String named = topics.stream().limit(NAMED_TOPICS).collect(Collectors.joining(", "));
     return topics.size() <= NAMED_TOPICS

@@ -15,11 +15,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has which tasks while they are given out, and so who has least to do. No process ever has a
- * task twice: its threads share one directory of state.
+ * Tracks the tasks of each member and process during one assignment, to find the least loaded
+ * member. A process never gets a task twice, because its threads share a state directory.
  */
 final class Workload {
-  /** A thread of the application. */
+  /** A group member, which is one stream thread. */
   static final class Member {
     final String id;
     final Instance process;
@@ -35,7 +35,7 @@ final class Workload {
     }
   }
 
-  /** One running copy of the application. */
+  /** One running instance of the application. */
   static final class Instance {
     private final String id;
     private final List<String> tags;
@@ -69,12 +69,12 @@ final class Workload {
 
   private final SortedMap<String, Member> members = new TreeMap<>();
 
-  /** Which processes have a task; kept only if they have tags. */
+  /** The processes that host each task; maintained only if tags are configured. */
   private final Map<TaskId, Set<Instance>> places = new HashMap<>();
 
   private final int tagCount;
 
-  /** Everybody, with nothing to do yet. */
+  /** Creates a tracker in which no member has tasks. */
   Workload(Collection<StickyAssignor.Candidate> candidates) {
     SortedMap<String, Instance> byId = new TreeMap<>();
     List<StickyAssignor.Candidate> inOrder = new ArrayList<>(candidates);
@@ -95,7 +95,7 @@ final class Workload {
     return members.values();
   }
 
-  /** The member of this id, who must have been given at the beginning. */
+  /** Returns the member with the id, which must have been passed to the constructor. */
   Member member(String id) {
     return Objects.requireNonNull(members.get(id));
   }
@@ -128,7 +128,10 @@ final class Workload {
     }
   }
 
-  /** Both sets are sorted by what changes, so whoever changes is out of them meanwhile. */
+  /**
+   * Applies a change to a member's load. Both sets are sorted by load, so the entries are removed
+   * and reinserted.
+   */
   private void change(Member member, Runnable change) {
     processes.remove(member.process);
     member.process.members.remove(member);
@@ -137,7 +140,10 @@ final class Workload {
     processes.add(member.process);
   }
 
-  /** The member with least to do on a process that does not have the task; null when all do. */
+  /**
+   * Returns the least loaded member of a process that does not host the task; null if all processes
+   * host it.
+   */
   @Nullable Member idlestWithout(TaskId task) {
     for (Instance process : processes) {
       if (!process.has(task)) {
@@ -150,14 +156,17 @@ final class Workload {
   // ---- tags ----
 
   /**
-   * The member with least to do on a process that could have a task instead of the one that has it,
-   * and adds as many values of tags to the others that have it; null when there is none.
+   * Returns the least loaded member that could take over the task without reducing its tag
+   * diversity, or null.
    */
   @Nullable Member idlestAsFarApart(Member instead, TaskId task) {
     return idlest(instead.process, task, newValues(instead.process, instead.process, task));
   }
 
-  /** The same for as many more values as any process adds; null when none adds more. */
+  /**
+   * Returns the least loaded member that would increase the task's tag diversity the most; null if
+   * none would.
+   */
   @Nullable Member idlestFurtherApart(Member instead, TaskId task) {
     if (tagCount == 0) {
       return null;
@@ -184,9 +193,9 @@ final class Workload {
   }
 
   /**
-   * How many of a process's tags have values that nobody has who has the task.
+   * Returns how many of the process's tag values no other host of the task has.
    *
-   * @param instead of which process it would have the task
+   * @param instead the host that the process would replace
    */
   private int newValues(Instance process, Instance instead, TaskId task) {
     int values = 0;

@@ -1,19 +1,20 @@
 /**
- * Streams groups (KIP-1071): the coordinator knows what a Kafka Streams application runs, has its
- * internal topics made, and assigns its tasks.
+ * Streams groups (KIP-1071): the coordinator knows the topology of a Kafka Streams application, has
+ * its internal topics created, and assigns its tasks.
  *
- * <p>A heartbeat goes this way: {@link io.castellan.server.kafka.group.streams.StreamsGroup} makes
- * a turn of it; {@code Seating} says in whose place it speaks; {@code Planning} holds the topology
- * against the topics; {@code StickyAssignor} says who shall have what; {@code Reconciliation} takes
- * the member one step there; {@code HeartbeatAnswer} tells it.
+ * <p>Heartbeat processing: {@link io.castellan.server.kafka.group.streams.StreamsGroup} creates an
+ * operation; {@code StreamsMemberValidator} identifies the member; {@code ConfiguredTopologyCache}
+ * checks the topology against the cluster's topics; {@code StickyTaskAssignor} computes the target
+ * assignment; {@code StreamsAssignmentReconciler} moves the member one step towards it; {@code
+ * StreamsHeartbeatResponseBuilder} builds the response.
  *
- * <p>What looks wrong and is right: no warm-up task is ever assigned, though they are stored, read
- * and reconciled. Stock 4.4 does so: its clients do not run any yet.
+ * <p>Warm-up tasks are stored, loaded and reconciled, but deliberately never assigned. Apache Kafka
+ * 4.4 does the same, because its clients do not run them yet.
  *
- * <p>Differs from stock, and why: a member with an endpoint is served also while source topics are
- * missing, where stock 4.4 answers with an unknown error until they exist; a member that has missed
- * an answer is told its tasks again. Who gets which task is our own rule, with the aims of stock's:
- * even, and with little moving.
+ * <p>Differences from Apache Kafka: a member with an endpoint is served even while source topics
+ * are missing, whereas 4.4 returns an unknown server error until they exist. A member that missed a
+ * response is sent its tasks again. The assignment algorithm is Castellan's own, with the same
+ * goals: balance and stickiness.
  */
 @NullMarked
 package io.castellan.server.kafka.group.streams;

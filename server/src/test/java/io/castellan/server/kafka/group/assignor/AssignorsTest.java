@@ -47,7 +47,7 @@ class AssignorsTest {
   }
 
   @Test
-  void uniformMovesNoMoreThanANewcomersShare() {
+  void uniformMovesOnlyPartitionsNeededByNewMember() {
     UniformAssignor uniform = new UniformAssignor();
     Topics topics = topics(Map.of(A, 7, B, 5));
     List<Subscriber> two = List.of(member("a", Set.of(A, B)), member("b", Set.of(A, B)));
@@ -65,7 +65,7 @@ class AssignorsTest {
   }
 
   @Test
-  void uniformIsAsFairAsSubscriptionsAllow() {
+  void uniformIsAsBalancedAsSubscriptionsAllow() {
     Random random = new Random(1);
     for (int round = 0; round < 300; round++) {
       List<Subscriber> members = new ArrayList<>();
@@ -94,7 +94,7 @@ class AssignorsTest {
   }
 
   @Test
-  void uniformPrefersReadersInARackThatHasAReplica() {
+  void uniformPrefersMembersInRackWithReplica() {
     List<Set<String>> racks = List.of(Set.of("x"), Set.of("y"), Set.of("x"), Set.of("y"));
     List<Subscriber> members =
         List.of(
@@ -108,7 +108,7 @@ class AssignorsTest {
   }
 
   @Test
-  void rangeGivesTheSameNumbersOfEveryTopic() {
+  void rangeAssignsSamePartitionsOfCopartitionedTopics() {
     Map<String, Set<TopicIdPartition>> assigned =
         new RangeAssignor()
             .assign(
@@ -125,7 +125,7 @@ class AssignorsTest {
   }
 
   @Test
-  void tenThousandMembersAreAssignedInAMoment() {
+  void assignsTenThousandMembersEvenly() {
     List<Subscriber> members = new ArrayList<>();
     for (int i = 0; i < 10_000; i++) {
       members.add(member("m" + i, Set.of(A)));

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The range assignor among racks. A letter is a rack; a member's is the first of its id. */
+/**
+ * Tests rack awareness in the range assignor. Each letter is a rack, and a member's rack is the
+ * first letter of its id.
+ */
 class RangeRacksTest {
   private static final Uuid A = new Uuid(0, 1);
   private static final Uuid B = new Uuid(0, 2);
@@ -23,20 +26,20 @@ class RangeRacksTest {
   private Map<String, Set<TopicIdPartition>> has = Map.of();
 
   @Test
-  void membersReadInTheirRacks() {
+  void assignsPartitionsToMembersInSameRack() {
     assign(topics("y", "x", "y", "x"), List.of("x1", "y1"));
     assertEquals(List.of(1, 3), numbers("x1", A));
     assertEquals(List.of(0, 2), numbers("y1", B));
   }
 
   @Test
-  void balanceComesBeforeNearness() {
+  void balanceTakesPriorityOverRackLocality() {
     assign(topics("y", "x", "x", "x"), List.of("x1", "y1"));
     assertEquals(List.of(0, 3), numbers("y1", A));
   }
 
   @Test
-  void aNewcomerGetsWhatIsNearToIt() {
+  void newMemberGetsRackLocalPartitions() {
     Topics topics = topics("xy", "x", "xy", "x", "z", "z");
     assign(topics, List.of("x1"));
     assign(topics, List.of("x1", "y1", "z1"));
@@ -44,7 +47,7 @@ class RangeRacksTest {
   }
 
   @Test
-  void aNewcomerTakesItsShareAndNothingElseMoves() {
+  void movesOnlyPartitionsNeededByNewMember() {
     Topics topics = topics("x", "y", "x", "y", "x", "x");
     assign(topics, List.of("x1", "y1"));
     assign(topics, List.of("x0", "x1", "y1"));
@@ -53,7 +56,7 @@ class RangeRacksTest {
   }
 
   @Test
-  void runsStayWhereRacksMakeNoDifference() {
+  void keepsContiguousRangesWhenRacksDoNotMatter() {
     assertRuns(topics("xy", "xyz", "xy", "xy", "xy"), "x1", "y1");
     assertRuns(topics("", "", "", "", ""), "x1", "y1");
     assertRuns(topics("x", "y", "x", "y", "x"), "x1", "x2");
@@ -68,7 +71,7 @@ class RangeRacksTest {
   }
 
   @Test
-  void whateverTheRacksSharesAreEvenJoinableAndStay() {
+  void assignmentIsBalancedCopartitionedAndStickyForRandomRacks() {
     for (int seed = 0; seed < 1000; seed++) {
       Random random = new Random(seed);
       String told = "seed " + seed;
@@ -96,7 +99,7 @@ class RangeRacksTest {
   }
 
   @Test
-  void thousandsOfMembersAllReadNearby() {
+  void assignsRackLocalPartitionsToThousandsOfMembers() {
     List<String> pairs = List.of("xy", "yz", "zx");
     Topics topics =
         topics(
@@ -131,7 +134,7 @@ class RangeRacksTest {
         .toList();
   }
 
-  /** Two whose partitions lie alike. */
+  /** Returns two topics with the same rack placement. */
   private static Topics topics(String... partitions) {
     List<Set<String>> racks = new ArrayList<>();
     for (String letters : partitions) {

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Who is answered when, by what becomes of a batch. */
+/** Tests when operations get their responses, depending on the result of the write. */
 class JournalTest {
   private final Journal journal = new Journal(nowMs -> {}, (nowMs, out) -> {});
   private final RecordTable<String, String> table =
@@ -23,14 +23,14 @@ class JournalTest {
   private final List<String> heard = new ArrayList<>();
 
   @Test
-  void whoChangesNothingIsAnsweredAtOnce() {
+  void readOnlyOperationRespondsImmediately() {
     take("look", null);
     assertEquals(List.of("look"), heard);
   }
 
-  /** The next coordinator would go by what was stored and is not true. */
+  /** Otherwise the next coordinator could load records that were rolled back in memory. */
   @Test
-  void nobodyIsAnsweredWhileTheLogMaySayOtherwise() {
+  void delaysResponsesUntilLogIsRepairedAfterTimeout() {
     take("put", "1");
     finish(ErrorCode.REQUEST_TIMED_OUT);
     take("look", null);
@@ -43,7 +43,7 @@ class JournalTest {
   }
 
   @Test
-  void aGroupGoesOnWhileNothingCanBeStored() {
+  void servesReadOnlyOperationsAfterNotEnoughReplicas() {
     take("put", "1");
     finish(ErrorCode.NOT_ENOUGH_REPLICAS);
     take("look", null);
@@ -51,7 +51,9 @@ class JournalTest {
   }
 
   /**
-   * @param value what the turn sets; null for one that changes nothing
+   * Submits an operation.
+   *
+   * @param value the value it writes; null for a read-only operation
    */
   private void take(String name, @Nullable String value) {
     Turn turn =

@@ -33,7 +33,10 @@ class ClassicGroupTest {
     return new ClassicGroup("g", settings, () -> "uuid" + suffix++, nowMs);
   }
 
-  /** Carries effects out as a shard does, storing at once unless told to hold. */
+  /**
+   * Applies effects as the shard runtime does. Appends complete immediately unless {@code
+   * holdStores} is set.
+   */
   private void carryOut(Effects out) {
     out.answers().forEach(Runnable::run);
     for (Effects.Append append : out.appends()) {
@@ -65,7 +68,7 @@ class ClassicGroupTest {
     }
 
     T get() {
-      assertTrue(value != null, "no answer yet");
+      assertTrue(value != null, "no response received yet");
       return value;
     }
   }
@@ -123,7 +126,7 @@ class ClassicGroupTest {
     }
   }
 
-  /** One member, joined and synced. */
+  /** Creates a stable group with one member and returns its join result. */
   private JoinResult stableLeader() {
     JoinResult leader = join("").get();
     sync(leader, Map.of(leader.memberId(), bytes("all")));
@@ -132,7 +135,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void firstMemberLeadsAndGetsWhatItAssigns() {
+  void firstMemberBecomesLeaderAndReceivesItsAssignment() {
     JoinResult joined = join("").get();
     assertEquals(ErrorCode.NONE, joined.error());
     assertEquals(1, joined.generation());
@@ -146,7 +149,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void newcomerMakesEveryoneRejoinAndOnlyTheLeaderSeesTheMembers() {
+  void newMemberTriggersRebalanceAndOnlyLeaderGetsMemberList() {
     JoinResult leader = stableLeader();
     Box<JoinResult> second = join("");
     assertNull(second.value, "waits for the leader to rejoin");
@@ -162,7 +165,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void followerSyncWaitsForTheLeadersAssignmentToBeStored() {
+  void followerSyncWaitsUntilLeaderAssignmentIsStored() {
     JoinResult leader = stableLeader();
     Box<JoinResult> second = join("");
     JoinResult again = join(leader.memberId()).get();
@@ -172,7 +175,7 @@ class ClassicGroupTest {
     holdStores = true;
     Box<SyncResult> lead =
         sync(again, Map.of(again.memberId(), bytes("a"), second.get().memberId(), bytes("b")));
-    assertNull(lead.value, "nobody is answered before the assignment is in the log");
+    assertNull(lead.value, "no SyncGroup response before the assignment is stored");
     holdStores = false;
     heldStores.forEach(this::finish);
 
@@ -190,10 +193,10 @@ class ClassicGroupTest {
   }
 
   @Test
-  void dropsMembersThatDoNotRejoinInTime() {
+  void removesMembersThatMissRebalanceTimeout() {
     JoinResult leader = stableLeader();
     Box<JoinResult> second = join("");
-    pass(90); // the leader's session is still good, and heartbeats keep it so
+    pass(90); // heartbeats keep the leader's session alive
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
     pass(90);
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
@@ -207,11 +210,10 @@ class ClassicGroupTest {
   }
 
   @Test
-  void expiresSilentMembersButNotThoseThatWaitForUs() {
+  void expiresIdleMembersButNotMembersAwaitingJoin() {
     JoinResult leader = stableLeader();
     Box<JoinResult> second = join("");
-    pass(101); // the leader was silent for longer than its session: it goes, the newcomer's join
-    // ends
+    pass(101); // the leader's session expires, which completes the new member's join
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
@@ -219,7 +221,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void becomesEmptyAndStoresThatWhenTheLastMemberLeaves() {
+  void storesEmptyGroupWhenLastMemberLeaves() {
     JoinResult leader = stableLeader();
     holdStores = true;
     Effects out = new Effects();
@@ -231,7 +233,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void whoWaitedForALeaderThatDiedHasAWholeSessionToJoinAgain() {
+  void followerGetsFullSessionToRejoinAfterLeaderExpires() {
     JoinResult leader = stableLeader();
     Box<JoinResult> second = join("");
     join(leader.memberId());
@@ -243,7 +245,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void removesAFollowerThatLivesAndNeverAsksForItsPart() {
+  void removesFollowerThatHeartbeatsButNeverSyncs() {
     String leader = stableLeader().memberId();
     Box<JoinResult> second = join("");
     sync(join(leader).get(), Map.of());
@@ -258,21 +260,21 @@ class ClassicGroupTest {
   }
 
   @Test
-  void aStaticMemberWithoutARebalanceTimeoutLetsTheGroupRest() {
+  void zeroRebalanceTimeoutOfStaticMemberDoesNotSpinTimer() {
     List<Protocol> range = List.of(new Protocol("range", Bytes.EMPTY));
     JoinResult other = stableLeader();
     Box<JoinResult> hasty =
         join(new JoinRequest("", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
     sync(join(other.memberId()).get(), Map.of());
     sync2(hasty.get(), "i", Map.of());
-    nowMs += 100; // the other's session ends
+    nowMs += 100; // the other member's session expires
     group.onTime(nowMs, new Effects());
     assertEquals(GroupState.PREPARING_REBALANCE, group.state());
     assertTrue(group.wakeAtMs() > nowMs);
   }
 
   @Test
-  void knowsTheTopicsOfAMemberThatNamesALaterVersionThanItWrites() {
+  void parsesSubscriptionThatDeclaresLaterVersionThanItContains() {
     Bytes first = Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0});
     List<Protocol> range = List.of(new Protocol("range", first));
     JoinRequest request =
@@ -304,11 +306,11 @@ class ClassicGroupTest {
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
         group.heartbeat(leader.memberId(), null, 3, nowMs),
-        "a leader that never syncs holds everyone up");
+        "a leader that never syncs is removed");
   }
 
   @Test
-  void handsOutAnIdFirstWhenTheClientKnowsHowToComeBackWithIt() {
+  void returnsMemberIdRequiredOnFirstJoin() {
     JoinRequest bare = request("", null, "range");
     JoinRequest careful =
         new JoinRequest(
@@ -322,7 +324,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void forgetsPromisedIdsThatAreNotUsed() {
+  void expiresUnusedPendingMemberIds() {
     JoinRequest bare = request("", null, "range");
     JoinResult told =
         join(new JoinRequest(
@@ -334,7 +336,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void promisesNoMoreIdsThanItCanRemember() {
+  void evictsOldestPendingMemberIdsAtLimit() {
     JoinRequest bare = request("", null, "range");
     String longName = "c".repeat(32_000);
     String first = "";
@@ -355,7 +357,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void refusesStrangeProtocolsAndBadTimeouts() {
+  void rejectsInconsistentProtocolAndInvalidSessionTimeout() {
     stableLeader();
     assertEquals(
         ErrorCode.INCONSISTENT_GROUP_PROTOCOL, join(request("", null, "roundrobin")).get().error());
@@ -365,7 +367,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void newcomersTakeThePlacesOfThoseWhoDoNotComeBack() {
+  void newMembersDisplaceMembersThatHaveNotRejoinedFullGroup() {
     JoinResult first = stableLeader();
     List<Box<JoinResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
@@ -384,7 +386,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void aGroupThatMayNotBeSoLargeAnyMoreTurnsTheLastAway() {
+  void rejectsLastMemberToRejoinAfterMaxSizeIsLowered() {
     JoinResult first = stableLeader();
     Box<JoinResult> second = join("");
     first = join(first.memberId()).get();
@@ -405,7 +407,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void electsTheProtocolThatMostPreferAmongThoseThatAllKnow() {
+  void selectsMostPreferredProtocolSupportedByAllMembers() {
     Box<JoinResult> a = join(request("", null, "range", "sticky"));
     Box<JoinResult> b = join(request("", null, "sticky", "range", "other"));
     Box<JoinResult> c = join(request("", null, "sticky", "range"));
@@ -415,7 +417,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void staticMemberTakesItsPlaceBackWithoutARebalance() {
+  void staticMemberRejoinsWithoutRebalance() {
     JoinResult first = join(request("", "i1", "range")).get();
     sync2(first, "i1", Map.of(first.memberId(), bytes("mine")));
     assertEquals(GroupState.STABLE, group.state());
@@ -430,26 +432,29 @@ class ClassicGroupTest {
   }
 
   @Test
-  void aStaticMemberWhoseReturnIsNotStoredStandsInNobodysWay() {
+  void failedStaticRejoinDoesNotBlockOtherMembers() {
     JoinResult first = join(request("", "i1", "range")).get();
     sync2(first, "i1", Map.of());
     holdStores = true;
     Box<JoinResult> back = join(request("", "i1", "range", "sticky"));
     Box<JoinResult> newcomer = join(request("", null, "sticky"));
-    assertNull(newcomer.value, "waits for the other to join again");
+    assertNull(newcomer.value, "waits for the static member to rejoin");
 
     storeResult = ErrorCode.NOT_ENOUGH_REPLICAS;
     holdStores = false;
     heldStores.forEach(this::finish);
 
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, back.get().error());
-    assertEquals("sticky", newcomer.get().protocolName(), "which the one before does not know");
+    assertEquals(
+        "sticky",
+        newcomer.get().protocolName(),
+        "selects the protocol that the old static member does not support");
     assertEquals(newcomer.get().memberId(), newcomer.get().leaderId());
     assertEquals(1, newcomer.get().members().size());
   }
 
   @Test
-  void whatAMemberOffersWhenItJoinsAgainCounts() {
+  void rejoinUpdatesSupportedProtocols() {
     JoinResult leader = join(request("", null, "range", "sticky")).get();
     join(request(leader.memberId(), null, "sticky", "range"));
     assertEquals(ErrorCode.NONE, join(request(leader.memberId(), null, "sticky")).get().error());
@@ -473,14 +478,14 @@ class ClassicGroupTest {
   }
 
   @Test
-  void waitsForTheFirstMembersOfAnEmptyGroupToGather() {
+  void extendsInitialRebalanceDelayWhenNewMemberJoins() {
     group = group(new GroupSettings(10, 60_000, 50, 5, 4096, 1000));
     Box<JoinResult> first = join("");
     assertNull(first.value);
     pass(40);
     Box<JoinResult> second = join("");
     pass(10);
-    assertNull(first.value, "someone came: another 50 ms");
+    assertNull(first.value, "a new member extends the initial delay by 50 ms");
     pass(50);
     assertEquals(1, first.get().generation());
     assertEquals(2, first.get().members().size());
@@ -488,7 +493,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void commitsAreTakenFromMembersOfThisGenerationAndFromNobodyElse() {
+  void acceptsCommitsOnlyFromMembersOfCurrentGeneration() {
     assertEquals(ErrorCode.NONE, mayCommit("", -1));
     JoinResult leader = join("").get();
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, mayCommit(leader.memberId(), 1));
@@ -499,7 +504,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void restoresWhatWasStoredWithAFullSessionForEveryone() {
+  void restoredMembersGetFullSessionTimeout() {
     JoinResult leader = stableLeader();
     GroupSnapshot stored = group.describe();
     nowMs += 1_000_000;

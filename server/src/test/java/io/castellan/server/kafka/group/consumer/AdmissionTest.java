@@ -11,13 +11,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Whom a group lets in, by its size and the migration policy, and what it believes them. */
+/**
+ * Tests which members a consumer group admits, given its size limit, its migration policy and the
+ * partitions they claim to own.
+ */
 class AdmissionTest {
   private final ScriptedMembers members = new ScriptedMembers();
   private final GroupWorld world = members.world;
 
   @Test
-  void aFullGroupTakesOnlyThoseWhoHaveAPlace() {
+  void fullGroupAdmitsOnlyExistingMembers() {
     world.maxMembers = 2;
     world.failOver();
     members.join("a", null);
@@ -40,7 +43,7 @@ class AdmissionTest {
     "UPGRADE, NONE, CONSUMER",
     "BIDIRECTIONAL, NONE, CONSUMER"
   })
-  void thePolicySaysWhetherALivingGroupIsUpgraded(
+  void migrationPolicyControlsOnlineUpgrade(
       ConsumerRules.Migration policy, ErrorCode error, GroupKind kind) {
     members.beginClassic(null);
     restartWith(policy);
@@ -56,7 +59,7 @@ class AdmissionTest {
     "DOWNGRADE, CLASSIC",
     "BIDIRECTIONAL, CLASSIC"
   })
-  void thePolicySaysWhetherALivingGroupGoesBack(ConsumerRules.Migration policy, GroupKind kind) {
+  void migrationPolicyControlsOnlineDowngrade(ConsumerRules.Migration policy, GroupKind kind) {
     members.join("m", null);
     members.joinClassic("", null);
     restartWith(policy);
@@ -68,7 +71,8 @@ class AdmissionTest {
 
   @ParameterizedTest
   @CsvSource({"DISABLED, INCONSISTENT_GROUP_PROTOCOL", "UPGRADE, NONE", "DOWNGRADE, NONE"})
-  void thePolicySaysWhetherClassicMembersMayCome(ConsumerRules.Migration policy, ErrorCode error) {
+  void migrationPolicyControlsWhetherClassicMembersCanJoin(
+      ConsumerRules.Migration policy, ErrorCode error) {
     restartWith(policy);
     members.join("m", null);
 
@@ -76,7 +80,7 @@ class AdmissionTest {
   }
 
   @Test
-  void anEmptyGroupChangesItsProtocolWhateverThePolicy() {
+  void emptyGroupChangesProtocolEvenWithMigrationDisabled() {
     restartWith(ConsumerRules.Migration.DISABLED);
     members.join("m", null);
     members.beat("m", null, -1);
@@ -88,7 +92,7 @@ class AdmissionTest {
   }
 
   @Test
-  void nobodyGetsAPartitionByClaimingIt() {
+  void claimingOwnershipDoesNotGrantPartitions() {
     Set<TopicIdPartition> foreign =
         Set.of(new TopicIdPartition(new Uuid(7, 7), 0), new TopicIdPartition(new Uuid(0, 0), -1));
     int first = members.join("m", null).epoch();
@@ -97,7 +101,8 @@ class AdmissionTest {
     assertEquals(Set.of(), members.beat("other", null, second, members.all).assignment());
 
     assertEquals(second, members.beat("m", null, first, foreign).epoch());
-    // An old epoch passes for a lost answer only from one who claims nothing but its own.
+    // The previous epoch is accepted only if the member claims no partitions outside its
+    // assignment.
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, members.beat("m", null, first, foreign).error());
     assertEquals(ErrorCode.NONE, members.beat("m", null, first).error());
   }

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Members of the classic protocol in a group of the new one. */
+/** Tests classic protocol members in a consumer group. */
 class ClassicMembersTest {
   private final GroupWorld world = new GroupWorld(1, GroupMutation.NONE);
 
   @Test
-  void aNameThatLeavesNoRoomForAnIdIsRefused() {
+  void rejectsClientIdTooLongForMemberId() {
     world.calm = true;
     SimulatedMember modern = new SimulatedMember(world, "m", List.of("a"), "");
     while (modern.reads().isEmpty()) {
@@ -33,9 +33,12 @@ class ClassicMembersTest {
     assertEquals(List.of(ErrorCode.NONE), join("c"));
   }
 
-  /** KIP-429: it has joined, and hears only by its sync what it is to give up. */
+  /**
+   * Under KIP-429, a member that has joined learns which partitions to revoke only from its
+   * SyncGroup response.
+   */
   @Test
-  void whatACooperativeMemberReadsIsNobodyElsesWhenTheGroupChangesItsProtocol() {
+  void upgradeDoesNotReassignPartitionsOwnedByCooperativeMember() {
     world.calm = true;
     assertEquals(List.of(ErrorCode.NONE), join("c", 0, 1, 2, 3));
 
@@ -50,7 +53,9 @@ class ClassicMembersTest {
   }
 
   /**
-   * @param owned which partitions of topic a it says that it reads
+   * Sends a JoinGroup request and returns the response errors.
+   *
+   * @param owned the partitions of topic a that the member reports owning
    */
   private List<ErrorCode> join(String clientId, Integer... owned) {
     Bytes subscription =

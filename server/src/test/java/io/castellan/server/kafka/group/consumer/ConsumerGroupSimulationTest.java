@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Consumer groups under seeds: coordinators are replaced between any two appends, appends fail or
- * only seem to, heartbeats and their answers are lost and repeated, members come, go, commit
- * offsets and fall silent, topics grow.
+ * Randomized simulation of consumer groups. The coordinator fails over between any two appends,
+ * appends fail or time out after succeeding, and heartbeats and responses are lost or repeated.
+ * Members join, leave, commit offsets and time out, and topics gain partitions.
  */
 class ConsumerGroupSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
@@ -29,27 +29,27 @@ class ConsumerGroupSimulationTest {
     return LongStream.range(0, SEEDS);
   }
 
-  /** In the last ones a group cannot be taken over, nor the log be told so at once. */
+  /** Adds seeds in which an upgrade fails and the first write that repairs the log also fails. */
   static LongStream mixedSeeds() {
     return LongStream.concat(seeds(), LongStream.of(108, 373, 805, 956)).distinct();
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void aPartitionHasOneReaderAndInTheEndEachHasOne(long seed) {
+  void partitionsNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
     live(seed, GroupMutation.NONE, false);
   }
 
-  /** Members of both protocols come and go, and the group changes its own with them. */
+  /** Members of both protocols join and leave, which upgrades and downgrades the group. */
   @ParameterizedTest
   @MethodSource("mixedSeeds")
-  void soItIsWhileAGroupChangesItsProtocol(long seed) {
+  void partitionsNeverHaveTwoOwnersDuringProtocolMigration(long seed) {
     live(seed, GroupMutation.NONE, true);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void findsOutWhatIsLeftOut(GroupMutation mutation) {
+  void simulationDetectsInjectedBug(GroupMutation mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -89,7 +89,7 @@ class ConsumerGroupSimulationTest {
       world.step();
       checkReaders(members);
     }
-    assertTrue(isSettled(world, members), () -> "never ends: " + members + world);
+    assertTrue(isSettled(world, members), () -> "group did not converge: " + members + world);
   }
 
   private static SimulatedReader member(GroupWorld world, String id) {
@@ -108,7 +108,7 @@ class ConsumerGroupSimulationTest {
       read.addAll(member.reads());
       count += member.reads().size();
     }
-    assertEquals(read.size(), count, () -> "read twice: " + members);
+    assertEquals(read.size(), count, () -> "a partition has two owners: " + members);
   }
 
   private static boolean isSettled(GroupWorld world, List<SimulatedReader> members) {

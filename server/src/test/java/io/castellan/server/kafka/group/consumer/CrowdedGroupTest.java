@@ -36,34 +36,46 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What a heartbeat or a join costs does not grow with the group. */
+/** Tests that the cost of a heartbeat or join does not grow with the group size. */
 class CrowdedGroupTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final int CROWD = 10_000;
   private static final int BEATS = 2_000;
 
   @Test
-  void aHeartbeatThatChangesNothingCostsTheSameInEveryGroup() {
+  void steadyStateHeartbeatAllocationIsIndependentOfGroupSize() {
     long small = new Crowd(10, 10).bytesPerHeartbeat();
     long crowded = new Crowd(CROWD, CROWD).bytesPerHeartbeat();
     long laden = new Crowd(10, CROWD).bytesPerHeartbeat();
-    assertTrue(crowded < 2 * small, "with " + CROWD + " members: " + crowded + " not " + small);
-    assertTrue(laden < 2 * small, "with 1000 partitions each: " + laden + " not " + small);
+    assertTrue(
+        crowded < 2 * small,
+        "bytes allocated per heartbeat with "
+            + CROWD
+            + " members: "
+            + crowded
+            + ", baseline: "
+            + small);
+    assertTrue(
+        laden < 2 * small,
+        "bytes allocated per heartbeat with 1000 partitions per member: "
+            + laden
+            + ", baseline: "
+            + small);
   }
 
   /**
-   * A hundred members are replaced in each second, and the group assigns anew, once for all who
-   * came and went. What is bounded here is a heartbeat's part in that.
+   * A hundred members are replaced every second, and one assignor run covers all of them. The test
+   * bounds the amortized cost per heartbeat.
    */
   @Test
-  void tenThousandMembersComeAndGoAtABoundedCostOfEachHeartbeat() {
+  void heartbeatAllocationIsBoundedWithTenThousandChurningMembers() {
     Crowd crowd = new Crowd(CROWD, CROWD);
     long bytes = crowd.bytesPerHeartbeatOfAChurn(5);
-    assertTrue(bytes < 30_000, "bytes of a heartbeat: " + bytes);
+    assertTrue(bytes < 30_000, "bytes allocated per heartbeat: " + bytes);
   }
 
   @Test
-  void aClassicJoinDoesNotLookAtAllMembers() {
+  void classicJoinDoesNotScanAllMembers() {
     GroupSettings settings = new GroupSettings(10, 600_000, 0, CROWD, 100, 1_000_000_000);
     ClassicGroup group = new ClassicGroups(settings, () -> "").create("g", 1);
     int[] looks = {0};
@@ -89,10 +101,10 @@ class CrowdedGroupTest {
           1,
           new Effects());
     }
-    assertTrue(looks[0] < 20 * CROWD, "looks at protocols: " + looks[0]);
+    assertTrue(looks[0] < 20 * CROWD, "protocol list reads: " + looks[0]);
   }
 
-  /** A group whose members have all that they shall have. */
+  /** A consumer group whose members are all reconciled. */
   private static final class Crowd {
     private final ClusterImage cluster;
     private final ConsumerGroup group;
@@ -101,7 +113,10 @@ class CrowdedGroupTest {
     private final Map<String, Set<TopicIdPartition>> has = new HashMap<>();
     private final List<String> members;
 
-    /** Those who have to say what they have, because that has changed. */
+    /**
+     * The members whose assignment changed, so their next heartbeat must report their owned
+     * partitions.
+     */
     private final Set<String> changed = new HashSet<>();
 
     private int heartbeats;
@@ -187,7 +202,10 @@ class CrowdedGroupTest {
       }
     }
 
-    /** Each member speaks every five seconds, a fifth of them in each. */
+    /**
+     * Returns the bytes allocated per heartbeat under churn. Each member sends a heartbeat every
+     * five seconds, a fifth of them in each second.
+     */
     long bytesPerHeartbeatOfAChurn(int seconds) {
       long thread = Thread.currentThread().getId();
       long before = THREADS.getThreadAllocatedBytes(thread);
@@ -228,7 +246,8 @@ class CrowdedGroupTest {
         beat(members.get(i % members.size()), true);
       }
       long bytes = THREADS.getThreadAllocatedBytes(thread) - before;
-      assertEquals(List.of(), new ArrayList<>(appends), "nothing is written");
+      assertEquals(
+          List.of(), new ArrayList<>(appends), "steady-state heartbeats append no records");
       return bytes / BEATS;
     }
   }

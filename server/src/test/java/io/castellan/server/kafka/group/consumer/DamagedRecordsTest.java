@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * A log of groups in which records are missing, damaged, or in one another's place, as a client
- * that may write to it can leave it. Whatever can be read of it must not end the coordinator: it
- * would end the next one, too.
+ * Tests loading a group log with missing, corrupt or swapped records, as a client with write access
+ * to the topic could produce. Records that can be parsed must not crash the coordinator, because
+ * they would crash every successor too.
  */
 class DamagedRecordsTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;
 
   @Test
-  void aCoordinatorLivesWithWhateverItCanRead() {
+  void coordinatorSurvivesCorruptGroupRecords() {
     List<List<CoordinatorRecord>> logs = new ArrayList<>();
     for (int seed = 0; seed < 20; seed++) {
       logs.add(lived(seed));
@@ -47,7 +47,7 @@ class DamagedRecordsTest {
               ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), 1);
           read++;
         } catch (RuntimeException e) {
-          // passed over by the runtime
+          // the shard runtime skips unreadable records
         }
       }
       try {
@@ -59,7 +59,7 @@ class DamagedRecordsTest {
     assertTrue(read > LOGS);
   }
 
-  /** What is left in the log of a group that both kinds of members have used. */
+  /** Returns the compacted log of a group that had both classic and consumer protocol members. */
   private static List<CoordinatorRecord> lived(long seed) {
     GroupWorld world = new GroupWorld(seed, GroupMutation.NONE);
     List<SimulatedReader> members = new ArrayList<>();
@@ -80,7 +80,7 @@ class DamagedRecordsTest {
     return world.records();
   }
 
-  /** Everybody asks what can be asked, and time passes. */
+  /** Sends every kind of request to every group while time advances. */
   private void live(GroupShard shard, long startMs) {
     ArrayDeque<Effects> open = new ArrayDeque<>();
     Effects first = new Effects();

@@ -1,13 +1,16 @@
 package io.castellan.server.kafka.group.consumer;
 
-/** A way to leave out, on purpose, something that keeps a partition from having two readers. */
+/**
+ * A deliberate bug that lets a partition have two owners, used to verify that the simulation
+ * detects it.
+ */
 enum GroupMutation {
-  /** Everything is as it should be. */
+  /** No bug is injected. */
   NONE,
-  /** Members are answered before what they are told stands in the log. */
+  /** Responses are sent before their records are committed. */
   TELLS_BEFORE_IT_STANDS,
-  /** What a member is giving up is not kept in the log. */
+  /** Partitions pending revocation are not stored in the log. */
   FORGETS_WHAT_IS_GIVEN_UP,
-  /** Members say that they have given partitions up, and go on reading. */
+  /** Members acknowledge a revocation but keep consuming. */
   CLAIMS_TO_HAVE_STOPPED
 }

@@ -49,8 +49,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A coordinator whose broker may be replaced between any two appends, its log and the topics, in
- * whatever order a seed brings. What is lost, fails or only seems to is decided here.
+ * Simulates a group coordinator with its log and topic metadata. A seed determines the order of
+ * events and the injected faults: failovers between any two appends, failed appends, and appends
+ * that time out after succeeding.
  */
 final class GroupWorld {
   static final String GROUP = "g";
@@ -61,41 +62,41 @@ final class GroupWorld {
   final GroupMutation mutation;
   long nowMs = 1_000_000;
 
-  /** How many expressions a search comes to before it is given up. */
+  /** The number of expressions that one resolution handles before it times out. */
   int searchLimit = Integer.MAX_VALUE;
 
-  /** No search gets past this expression. */
+  /** An expression on which every resolution times out. */
   String endless = "-";
 
   int assignmentIntervalMs = ConsumerRules.BY_SIZE;
 
-  /** Counts from the next {@link #failOver} on. */
+  /** The maximum group size. Takes effect at the next {@link #failOver}. */
   int maxMembers = 100;
 
-  /** Likewise. */
+  /** The migration policy. Takes effect at the next {@link #failOver}. */
   ConsumerRules.Migration migration = ConsumerRules.Migration.BIDIRECTIONAL;
 
-  /** No more faults: whatever is under way ends well. */
+  /** Disables fault injection, so that everything in flight succeeds. */
   boolean calm;
 
-  /** What compaction leaves of it: the last record of every key, in the order of the log. */
+  /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
   private final ArrayDeque<Effects.Append> appends = new ArrayDeque<>();
   private final List<Runnable> searches = new ArrayList<>();
   private ClusterImage image = ClusterImage.empty("c");
 
-  /** What the broker knows of it; null for all. */
+  /** The metadata that the broker sees; null if it is up to date. */
   private @Nullable ClusterImage known;
 
   private int suffix;
   private boolean written;
   private long lastOffset;
 
-  /** What members were told that it is committed. */
+  /** The offset commits that were acknowledged to members. */
   private final Map<TopicPartition, Long> committed = new HashMap<>();
 
-  /** Whether offsets are in the log of which the coordinator was not told. */
+  /** Whether the log has offsets whose append was reported to the coordinator as failed. */
   private boolean untoldOffsets;
 
   private GroupShard shard;
@@ -108,13 +109,13 @@ final class GroupWorld {
     this.shard = load(new Effects());
   }
 
-  /** The broker has just started: it coordinates, and does not know the topics yet. */
+  /** Restarts the coordinator on a broker that has not yet received topic metadata. */
   void restartWithoutTopics() {
     known = ClusterImage.empty("c");
     failOver();
   }
 
-  /** Now it does. */
+  /** Gives the broker the current topic metadata. */
   void learnTopics() {
     known = null;
   }
@@ -146,12 +147,12 @@ final class GroupWorld {
     return fresh;
   }
 
-  /** All that stands in the log. */
+  /** Returns all records of the compacted log. */
   List<CoordinatorRecord> records() {
     return List.copyOf(log.values());
   }
 
-  /** A shard that has read nothing yet. */
+  /** Creates a shard that has not loaded any records. */
   GroupShard empty() {
     ClassicGroups classics =
         new ClassicGroups(
@@ -174,7 +175,7 @@ final class GroupWorld {
         Map.of(GroupKind.CONSUMER, (id, seat) -> new ConsumerGroup(id, around, seat)));
   }
 
-  /** Finds topics that start with the expression. */
+  /** Resolves an expression to the topics whose names are substrings of it. */
   private final class Search implements TopicSearch {
     @Override
     public boolean isValid(String regex) {
@@ -196,7 +197,7 @@ final class GroupWorld {
     }
   }
 
-  /** A request to the group. */
+  /** An action on the consumer group. */
   interface Request {
     void run(ConsumerGroup group, Effects out);
   }
@@ -215,14 +216,17 @@ final class GroupWorld {
     carryOut(out);
   }
 
-  /** The coordinator itself, for classic requests. */
+  /** Runs an action directly on the shard, for example a classic protocol request. */
   void askShard(BiConsumer<GroupShard, Effects> request) {
     Effects out = new Effects();
     request.accept(shard, out);
     carryOut(out);
   }
 
-  /** A member, or whoever says that it is one, commits an offset: each larger than those before. */
+  /**
+   * Commits an offset with the given member id and epoch. Each offset is greater than all earlier
+   * ones.
+   */
   void commit(String memberId, int epoch) {
     TopicPartition partition = new TopicPartition("a", random.nextInt(2));
     long offset = ++lastOffset;
@@ -265,7 +269,10 @@ final class GroupWorld {
     carryOut(next);
   }
 
-  /** Something happens that is not a member's doing. */
+  /**
+   * Advances time and runs one random event: an append, a regex resolution, a failover or a topic
+   * change.
+   */
   void step() {
     nowMs += random.nextInt(300);
     int dice = random.nextInt(calm ? 90 : mutation == GroupMutation.NONE ? 100 : 120);
@@ -287,7 +294,7 @@ final class GroupWorld {
     }
   }
 
-  /** Time passes, and the log is written. */
+  /** Advances time and completes all pending appends. */
   void pass(int ms) {
     nowMs += ms;
     askShard((now, out) -> now.onTime(nowMs, out));
@@ -342,7 +349,7 @@ final class GroupWorld {
     return new CoordinatorRecord(record.key(), ConsumerRecords.current("", "", mutated).value());
   }
 
-  /** What was on its way may have come into the log, or some of it. */
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int stored = random.nextInt(appends.size() + 1);
     List<Effects.Append> underWay = new ArrayList<>(appends);
@@ -382,7 +389,10 @@ final class GroupWorld {
     return appends.isEmpty() && searches.isEmpty();
   }
 
-  /** Whoever reads the log knows what the coordinator does. Asked after each change of the log. */
+  /**
+   * Checks that replaying the log yields the coordinator's current state. Called after each log
+   * change.
+   */
   void checkReplay() {
     if (!written || !appends.isEmpty() || mutation != GroupMutation.NONE) {
       return;
@@ -406,7 +416,9 @@ final class GroupWorld {
     }
     committed.forEach(
         (partition, offset) ->
-            assertTrue(requireNonNull(offsets.get(partition)).offset() >= offset, "lost commit"));
+            assertTrue(
+                requireNonNull(offsets.get(partition)).offset() >= offset,
+                "an acknowledged offset commit was lost"));
   }
 
   private static @Nullable GroupSnapshot timeless(@Nullable Group group) {

@@ -9,13 +9,13 @@ import io.castellan.server.kafka.group.base.Committer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a member hears that commits with an epoch that is not its own. */
+/** Tests the errors returned for offset commits with a wrong member epoch. */
 class OffsetRulesTest {
   private final GroupWorld world = new GroupWorld(1, GroupMutation.NONE);
 
-  /** A producer takes errors that it does not know for its own end. */
+  /** A producer treats error codes that it does not know as fatal. */
   @Test
-  void aStaleEpochIsToldInWordsThatTheClientKnows() {
+  void staleEpochErrorDependsOnRequestVersion() {
     world.calm = true;
     SimulatedMember member = new SimulatedMember(world, "m", List.of("a"), "");
     while (!world.isQuiet() || member.reads().isEmpty()) {

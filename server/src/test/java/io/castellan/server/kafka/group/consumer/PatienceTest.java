@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** How long members are waited for. */
+/** Tests the session and rebalance timeouts of consumer group members. */
 class PatienceTest {
   private static final CurrentAssignment GIVES_UP =
       new CurrentAssignment(
           2, 1, MemberState.REVOKING, Map.of(), Map.of(new TopicIdPartition(new Uuid(1, 2), 0), 1));
 
   @Test
-  void whoIsHeardOfBeforeItIsPutOutHasToGiveUpPartitionsAllTheSame() {
+  void restartsRebalanceTimeoutIfHeartbeatArrivesBeforeRemoval() {
     Patience patience = new Patience();
     patience.heardOf("m", 10_000);
     patience.stepped("m", CurrentAssignment.NONE, GIVES_UP, 100);

@@ -7,21 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** From when on the retention of a group's offsets counts. */
+/** Tests when the retention period of a consumer group's offsets starts. */
 class RetentionTest {
   private static final int COMMITTED_MS = 5;
 
   private final GroupWorld world = new GroupWorld(1, GroupMutation.NONE);
 
   @Test
-  void countsFromWhenTheLastMemberLeft() {
+  void retentionStartsWhenLastMemberLeaves() {
     world.calm = true;
     SimulatedMember member = new SimulatedMember(world, "m", List.of("a"), "");
     while (member.reads().isEmpty()) {
       member.step();
       world.step();
     }
-    assertEquals(-1, sinceMs("a"), "in use");
+    assertEquals(-1, sinceMs("a"), "offsets of a subscribed topic do not expire");
     assertEquals(COMMITTED_MS, sinceMs("b"));
 
     long leftMs = world.nowMs;

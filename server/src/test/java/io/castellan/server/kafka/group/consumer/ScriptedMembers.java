@@ -20,13 +20,16 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Readers of topic a who say what a test tells them to. After each word the log is replayed. */
+/**
+ * Consumers of topic a whose requests are scripted by a test. The log replay is verified after each
+ * request.
+ */
 final class ScriptedMembers {
   static final int REBALANCE_MS = 10_000;
 
   final GroupWorld world = new GroupWorld(1, GroupMutation.NONE);
 
-  /** The four partitions. */
+  /** All four partitions of topic a. */
   final Set<TopicIdPartition> all =
       EmbeddedProtocol.byId(
           List.of(new ConsumerProtocol.TopicPartitions("a", List.of(0, 1, 2, 3))), world.image());
@@ -58,7 +61,10 @@ final class ScriptedMembers {
     return only(send(memberId, instanceId, epoch, owned));
   }
 
-  /** A heartbeat that waits for the log; returns where its answer will be. */
+  /**
+   * Sends a heartbeat without completing its append, and returns the list that will receive the
+   * response.
+   */
   List<HeartbeatResult> send(
       String memberId, @Nullable String instanceId, int epoch, Set<TopicIdPartition> owned) {
     HeartbeatRequest request =
@@ -90,7 +96,7 @@ final class ScriptedMembers {
     return answers;
   }
 
-  /** JoinGroup; the id is empty for a member that has just started. */
+  /** Sends a JoinGroup request. The member id is empty for a new member. */
   JoinResult joinClassic(String memberId, @Nullable String instanceId) {
     JoinRequest request =
         new JoinRequest(
@@ -111,7 +117,7 @@ final class ScriptedMembers {
     return only(answers);
   }
 
-  /** Begins a classic group whose only member has everything; returns its id. */
+  /** Creates a classic group whose only member owns all partitions, and returns its member id. */
   String beginClassic(@Nullable String instanceId) {
     JoinResult joined = joinClassic("", instanceId);
     SyncRequest request =

@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A consumer of the classic protocol, which assigns when it leads. Before it joins again it gives
- * up everything, or if it is cooperative (KIP-429), nothing: then it goes on reading until it is
- * told what others shall have. Its requests and their answers may be lost.
+ * A simulated classic protocol consumer, which computes the assignment when it is the leader. An
+ * eager consumer revokes all partitions before it rejoins. A cooperative one (KIP-429) keeps
+ * consuming until its new assignment arrives. Its requests and responses may be lost.
  */
 final class SimulatedClassicMember implements SimulatedReader {
   private static final List<String> TOPICS = List.of("a", "b");
@@ -37,7 +37,7 @@ final class SimulatedClassicMember implements SimulatedReader {
   private final boolean cooperative;
   private final Set<TopicIdPartition> reads = new HashSet<>();
 
-  /** What it said that it reads when it last joined. */
+  /** The owned partitions that it reported in its last JoinGroup. */
   private Set<TopicIdPartition> claimed = Set.of();
 
   private String id = "";
@@ -85,7 +85,7 @@ final class SimulatedClassicMember implements SimulatedReader {
     if (!joined) {
       join();
     } else if (!shape.isEmpty() && !shape.equals(shape())) {
-      joinAgain(); // who leads watches the topics
+      joinAgain(); // the leader rebalances when partition counts change
     } else {
       beat();
     }
@@ -120,7 +120,10 @@ final class SimulatedClassicMember implements SimulatedReader {
     return !world.calm && world.random.nextInt(20) == 0;
   }
 
-  /** Whether an answer is the one that it waits for; then it waits no more. */
+  /**
+   * Returns whether a response matches the outstanding request and was not lost; if so, completes
+   * that request.
+   */
   private boolean takes(int number) {
     if (isLost() || !waits || number != request) {
       return false;
@@ -205,7 +208,7 @@ final class SimulatedClassicMember implements SimulatedReader {
       for (int partition : partitions(topic)) {
         String heir = members.get(next++ % members.size()).memberId();
         String owner = owners.getOrDefault(new TopicIdPartition(topicId, partition), heir);
-        if (owner.equals(heir)) { // else the owner is to give it up first
+        if (owner.equals(heir)) { // otherwise the current owner must revoke it first
           shares
               .computeIfAbsent(heir, member -> new ArrayList<>())
               .add(new ConsumerProtocol.TopicPartitions(topic, List.of(partition)));
@@ -221,7 +224,7 @@ final class SimulatedClassicMember implements SimulatedReader {
     return assigned;
   }
 
-  /** Who reads what; of two who say that they do, who was given it last. */
+  /** Returns the owner of each partition. If two members claim one, the later generation wins. */
   private Map<TopicIdPartition, String> owners(List<JoinResult.JoinedMember> members) {
     Map<TopicIdPartition, String> owners = new HashMap<>();
     members.stream()
@@ -271,7 +274,7 @@ final class SimulatedClassicMember implements SimulatedReader {
       reads.addAll(assigned);
       nextMs = world.nowMs + HEARTBEAT_MS;
       if (!assigned.containsAll(claimed)) {
-        joinAgain(); // so that others get the rest
+        joinAgain(); // so that other members get the revoked partitions
       }
     } else {
       onError(answer.error());
@@ -284,7 +287,7 @@ final class SimulatedClassicMember implements SimulatedReader {
       id = "";
     }
     if (error == ErrorCode.UNKNOWN_MEMBER_ID || error == ErrorCode.ILLEGAL_GENERATION) {
-      // The others have gone on without it.
+      // The group has rebalanced without this member.
       reads.clear();
       generation = -1;
     }
@@ -316,7 +319,7 @@ final class SimulatedClassicMember implements SimulatedReader {
         onError(error);
         joinAgain();
       }
-      default -> {} // it looks for another coordinator
+      default -> {} // the client rediscovers the coordinator
     }
   }
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A consumer: it sends heartbeats, does as it is told at once, and stops reading by itself when
- * nobody has answered it for a session. Its requests and their answers may be lost.
+ * A simulated KIP-848 consumer. It sends heartbeats, applies assignments immediately, and stops
+ * consuming if it gets no response for a session timeout. Its requests and responses may be lost.
  */
 final class SimulatedMember implements SimulatedReader {
   private final GroupWorld world;
@@ -16,7 +16,9 @@ final class SimulatedMember implements SimulatedReader {
   private final List<String> topics;
   private final String regex;
 
-  /** What it reads; what it says it has is the same, unless it lies. */
+  /**
+   * The partitions that it consumes. They equal the reported partitions unless a bug is injected.
+   */
   private final Set<TopicIdPartition> reads = new HashSet<>();
 
   private final Set<TopicIdPartition> says = new HashSet<>();
@@ -53,7 +55,7 @@ final class SimulatedMember implements SimulatedReader {
   public void step() {
     watchItsSession();
     if (waits && world.nowMs - askedMs > GroupWorld.HEARTBEAT_MS) {
-      waits = false; // the answer is lost
+      waits = false; // the response was lost
       saysAll = true;
     }
     if (!waits && world.nowMs >= nextMs) {
@@ -73,7 +75,8 @@ final class SimulatedMember implements SimulatedReader {
     askedMs = world.nowMs;
     int number = ++request;
     boolean joins = epoch == 0;
-    if (isLost()) { // the connection breaks after the request has come through, and it asks again
+    if (isLost()) {
+      // the connection drops after the request is delivered, and the client retries
       HeartbeatRequest broken = heartbeat(saysAll);
       world.ask((group, out) -> group.heartbeat(broken, lost -> {}, world.nowMs, out), joins);
       saysAll = true;
@@ -143,7 +146,7 @@ final class SimulatedMember implements SimulatedReader {
       says.clear();
       says.addAll(assignment);
       saysAll = true;
-      nextMs = world.nowMs; // to say so
+      nextMs = world.nowMs; // acknowledge the assignment immediately
     }
   }
 

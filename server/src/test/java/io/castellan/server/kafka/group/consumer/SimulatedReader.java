@@ -3,20 +3,20 @@ package io.castellan.server.kafka.group.consumer;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
 import java.util.Set;
 
-/** A consumer, whatever protocol it speaks. */
+/** A simulated consumer that uses either rebalance protocol. */
 interface SimulatedReader {
-  /** What it reads now. */
+  /** Returns the partitions that it currently consumes. */
   Set<TopicIdPartition> reads();
 
-  /** It does what it has to do, if it is time. */
+  /** Sends its next request, if one is due. */
   void step();
 
-  /** It stops reading when it must think that others do. */
+  /** Stops consuming if its session may have expired on the coordinator. */
   void watchItsSession();
 
-  /** It says how far it is. */
+  /** Commits an offset. */
   void commit();
 
-  /** It goes for good. */
+  /** Leaves the group permanently. */
   void leave();
 }

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A group whose coordinator knows less than it should, or gets less done than it wants. */
+/**
+ * Tests consumer groups whose assignment is delayed by missing metadata, the assignment interval or
+ * slow regex resolution.
+ */
 class StartedCoordinatorTest {
   private final GroupWorld world = new GroupWorld(1, GroupMutation.NONE);
 
@@ -31,7 +34,7 @@ class StartedCoordinatorTest {
   }
 
   @Test
-  void nobodyGivesUpWhatItReadsBeforeTheTopicsAreKnown() {
+  void doesNotRevokePartitionsBeforeMetadataArrives() {
     SimulatedMember first = member("m1", List.of("a"), "");
     SimulatedMember second = member("m2", List.of("a"), "");
     settle(List.of(first, second));
@@ -39,7 +42,7 @@ class StartedCoordinatorTest {
     SimulatedMember fourth = member("m4", List.of("a"), "");
     third.step();
     world.pass(0);
-    fourth.step(); // too soon after the last assignment for another one
+    fourth.step(); // within the assignment interval, so no new assignment is computed
     world.pass(0);
     assertTrue(group().targets.isBehind());
 
@@ -56,7 +59,7 @@ class StartedCoordinatorTest {
   }
 
   @Test
-  void changesGatherForAsLongAsTheOperatorWants() {
+  void honorsConfiguredAssignmentInterval() {
     world.assignmentIntervalMs = 10_000;
     SimulatedMember first = member("m1", List.of("a"), "");
     SimulatedMember second = member("m2", List.of("a"), "");
@@ -66,12 +69,14 @@ class StartedCoordinatorTest {
     settle(List.of(first, second));
 
     long againMs = group().tables.targetEpoch.get().timeMs();
-    assertTrue(againMs - assignedMs >= 10_000, () -> "after ms: " + (againMs - assignedMs));
-    assertTrue(againMs - assignedMs < 11_000, () -> "after ms: " + (againMs - assignedMs));
+    assertTrue(
+        againMs - assignedMs >= 10_000, () -> "ms between assignments: " + (againMs - assignedMs));
+    assertTrue(
+        againMs - assignedMs < 11_000, () -> "ms between assignments: " + (againMs - assignedMs));
   }
 
   @Test
-  void newTopicsAreFoundForEveryExpressionWhenSearchesAreGivenUp() {
+  void resolvesAllRegexesWhenResolutionsTimeOut() {
     List<SimulatedMember> members =
         List.of(
             member("m1", List.of(), "a"),
@@ -82,7 +87,7 @@ class StartedCoordinatorTest {
     world.searchLimit = 1;
     world.grow("c", 1);
 
-    long untilMs = world.nowMs + 60_000; // well before all are looked for again by themselves
+    long untilMs = world.nowMs + 60_000; // well before the periodic regex refresh
     while (world.nowMs < untilMs) {
       members.forEach(SimulatedMember::step);
       world.step();
@@ -92,7 +97,7 @@ class StartedCoordinatorTest {
   }
 
   @Test
-  void anExpressionThatTakesTooLongHoldsUpNoOthers() {
+  void slowRegexDoesNotBlockOtherRegexes() {
     world.endless = "abc";
     SimulatedMember slow = member("m1", List.of(), "abc");
     SimulatedMember other = member("m2", List.of(), "b");

@@ -13,14 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Members whose place outlives them (KIP-345 in the protocol of KIP-848). */
+/** Tests static membership (KIP-345) in the KIP-848 protocol. */
 class StaticMembersTest {
   private final ScriptedMembers members = new ScriptedMembers();
   private final GroupWorld world = members.world;
 
   @ParameterizedTest
   @CsvSource({"m, false", "m, true", "again, false", "again, true"})
-  void whoComesBackHasWhatItHadWithoutARebalance(String returnsAs, boolean toAnotherCoordinator) {
+  void staticMemberRejoinsWithSameAssignmentWithoutRebalance(
+      String returnsAs, boolean toAnotherCoordinator) {
     int epoch = members.join("m", "i").epoch();
     assertEquals(AWAY, members.beat("m", "i", AWAY).epoch());
     if (toAnotherCoordinator) {
@@ -34,9 +35,9 @@ class StaticMembersTest {
   }
 
   @Test
-  void aLastHeartbeatThatIsWrittenWithTheLeaveDoesNotUndoIt() {
+  void heartbeatBatchedWithTemporaryLeaveDoesNotUndoIt() {
     int epoch = members.join("m", "i").epoch();
-    members.send("other", null, 0, Set.of()); // keeps the log busy
+    members.send("other", null, 0, Set.of()); // keeps a write in flight
     members.send("m", "i", epoch, Set.of());
     members.beat("m", "i", AWAY);
 
@@ -44,7 +45,7 @@ class StaticMembersTest {
   }
 
   @Test
-  void aPlaceIsNotTakenBeforeItIsReleased() {
+  void rejectsJoinWithUnreleasedInstanceId() {
     int epoch = members.join("m", "i").epoch();
     assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, members.join("twin", "i").error());
     world.failOver();
@@ -55,7 +56,7 @@ class StaticMembersTest {
   }
 
   @Test
-  void whoWasReplacedIsFenced() {
+  void fencesReplacedStaticMember() {
     int epoch = members.join("m", "i").epoch();
     members.beat("m", "i", AWAY);
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, members.beat("m", "i", epoch).error());
@@ -68,9 +69,11 @@ class StaticMembersTest {
     assertEquals(members.all, members.beat("again", "i", epoch, members.all).assignment());
   }
 
-  /** Though it was to give up partitions in less time: by leaving it has. */
+  /**
+   * The shorter rebalance timeout does not apply, because leaving completes the pending revocation.
+   */
   @Test
-  void aPlaceIsKeptForASessionAndNoLonger() {
+  void reservesAssignmentForExactlyOneSessionTimeout() {
     int first = members.join("m", "i").epoch();
     int epoch = members.join("other", null).epoch();
     members.beat("m", "i", first, members.all);
@@ -83,7 +86,7 @@ class StaticMembersTest {
   }
 
   @Test
-  void aMemberComesBackWithTheNewProtocol() {
+  void classicStaticMemberRejoinsWithConsumerProtocol() {
     String old = members.beginClassic("i");
 
     assertEquals(members.all, members.join("m", "i").assignment());
@@ -93,7 +96,7 @@ class StaticMembersTest {
   }
 
   @Test
-  void aMemberComesBackWithTheClassicProtocol() {
+  void staticMemberRejoinsWithClassicProtocol() {
     members.join("m", "i");
     members.beat("m", "i", AWAY);
 

@@ -13,10 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Share groups under seeds: coordinators are replaced between any two appends, appends fail or only
- * seem to, members come, go and fall silent, whole groups are deleted and come again, and what is
- * said to the coordinators of states is lost, repeated and late. What must hold stands in {@link
- * ShareGroupWorld} and {@link SimulatedStates}.
+ * Randomized simulation of share groups. The coordinator fails over between any two appends, and
+ * appends fail or time out after succeeding. Members join, leave and time out, and groups are
+ * deleted and recreated. Share coordinator requests are lost, repeated and delayed. The invariants
+ * are checked in {@link ShareGroupWorld} and {@link SimulatedStates}.
  */
 class ShareGroupSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
@@ -29,7 +29,7 @@ class ShareGroupSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void noPartitionIsWithoutReaderAndNoProgressIsLost(long seed) {
+  void allPartitionsGetAssignedAndNoProgressIsLost(long seed) {
     ShareGroupWorld world = new ShareGroupWorld(seed);
     List<SimulatedSharer> members = new ArrayList<>();
     int deletions = 0;
@@ -40,7 +40,8 @@ class ShareGroupSimulationTest {
       } else if (dice < 6 && !members.isEmpty()) {
         members.remove(world.random.nextInt(members.size())).leave();
       } else if (dice == 6 && !members.isEmpty()) {
-        members.remove(world.random.nextInt(members.size())); // killed
+        // the member crashes without leaving
+        members.remove(world.random.nextInt(members.size()));
       } else if (dice == 7 && world.partitionCount() < MAX_PARTITIONS) {
         world.grow();
       } else if (dice < 20 && members.isEmpty()) {
@@ -64,14 +65,14 @@ class ShareGroupSimulationTest {
       members.forEach(SimulatedSharer::step);
       world.step();
     }
-    assertTrue(isSettled(world, members), () -> "never ends: " + members + world);
-    assertTrue(seed > 0 || deletions > 0, "no group was deleted");
+    assertTrue(isSettled(world, members), () -> "group did not converge: " + members + world);
+    assertTrue(seed > 0 || deletions > 0, "the simulation never attempted a group deletion");
   }
 
-  /** Members come to a coordinator that has read what somebody has left of the log. */
+  /** Members join a coordinator that has loaded a corrupt log. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void aCoordinatorLivesWithWhateverItCanRead(long seed) {
+  void coordinatorSurvivesCorruptGroupRecords(long seed) {
     ShareGroupWorld world = new ShareGroupWorld(seed);
     List<SimulatedSharer> members = new ArrayList<>();
     for (int round = 0; round < 20; round++) {

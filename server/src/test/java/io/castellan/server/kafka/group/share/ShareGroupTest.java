@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A share group whose members come and go, beside its log, on which appends fail. */
+/** Tests share group membership and state initialization over a log whose appends can fail. */
 class ShareGroupTest {
   private static final int SESSION_MS = 1_000;
   private static final int PARTITIONS = 4;
@@ -112,7 +112,7 @@ class ShareGroupTest {
     }
   }
 
-  private void begin() {
+  private void completeInitialization() {
     Set<TopicIdPartition> partitions = asked.poll();
     if (partitions != null) {
       Effects out = new Effects();
@@ -150,13 +150,13 @@ class ShareGroupTest {
   }
 
   @Test
-  void nobodyReadsWhatTheGroupHasNotBegunWith() {
+  void assignsPartitionsOnlyAfterStateIsInitialized() {
     beat("a", 0);
     write(ErrorCode.NONE);
     ShareHeartbeatResult first = told.getOrDefault("a", ShareGroup.unknown("a"));
     assertEquals(Set.of(), first.assignment());
 
-    begin();
+    completeInitialization();
     write(ErrorCode.NONE);
     beat("a", first.epoch());
     write(ErrorCode.NONE);
@@ -167,10 +167,10 @@ class ShareGroupTest {
   }
 
   @Test
-  void progressIsKeptWhenTheLastMemberHasLeft() {
+  void keepsShareStateAfterLastMemberLeaves() {
     beat("a", 0);
     write(ErrorCode.NONE);
-    begin();
+    completeInitialization();
     write(ErrorCode.NONE);
     beat("a", -1);
     write(ErrorCode.NONE);
@@ -180,14 +180,14 @@ class ShareGroupTest {
   }
 
   @Test
-  void nobodyGivesUpWhatItReadsBeforeTheTopicsAreKnown() {
+  void doesNotRevokePartitionsBeforeMetadataArrives() {
     beat("a", 0);
     write(ErrorCode.NONE);
-    begin();
+    completeInitialization();
     write(ErrorCode.NONE);
     beat("b", 0);
     write(ErrorCode.NONE);
-    cluster = ClusterImage.empty("c"); // as in a broker that has just started
+    cluster = ClusterImage.empty("c"); // as on a broker that has just started
 
     beat("b", -1);
     write(ErrorCode.NONE);
@@ -200,7 +200,7 @@ class ShareGroupTest {
   }
 
   @Test
-  void whereAnAdminSaysToBeginTheGroupDoesNotBeginByItself() {
+  void doesNotReinitializePartitionWhoseOffsetWasAltered() {
     beat("a", 0);
     write(ErrorCode.NONE);
     Set<TopicIdPartition> all = asked.remove();
@@ -219,7 +219,7 @@ class ShareGroupTest {
   }
 
   @Test
-  void nothingIsLeftInTheLogOfAMemberThatWasRefused() {
+  void tombstonesCoverRecordsOfTimedOutJoin() {
     beat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     write(ErrorCode.REQUEST_TIMED_OUT);
@@ -228,32 +228,33 @@ class ShareGroupTest {
     assertEquals(keys, keys(group.tombstones()));
   }
 
-  /** Its shard would wake it for ever, with the log's answer waiting behind that. */
+  /** Otherwise the shard's timer would spin and starve the append completion. */
   @Test
-  void nothingIsDueThatHasToWaitForTheLog() {
+  void timerIsNotDueWhileWriteIsInFlight() {
     beat("a", 0);
     write(ErrorCode.NONE);
     beat("b", 0);
-    passTime(SESSION_MS); // nobody has heard of the partitions' beginning
+    passTime(SESSION_MS); // the initialization request gets no response
     assertTrue(group.wakeAtMs() > nowMs);
     write(ErrorCode.NONE);
     write(ErrorCode.NONE);
-    assertEquals(2, asked.size(), "it is asked again");
+    assertEquals(2, asked.size(), "the initialization is retried");
   }
 
-  /** Another group of the name would go on where this one was. */
+  /** Otherwise a new group with the same id would inherit the old progress. */
   @Test
-  void aGroupGoesOnlyWhenItsStatesAreGone() {
+  void deletesGroupOnlyAfterShareStateIsDeleted() {
     beat("a", 0);
     write(ErrorCode.NONE);
-    begin();
+    completeInitialization();
     write(ErrorCode.NONE);
     beat("a", -1);
     write(ErrorCode.NONE);
     List<ErrorCode> outcomes = new ArrayList<>();
 
     release(outcomes);
-    assertEquals(List.of(), List.copyOf(ended), "not before it is in the log");
+    assertEquals(
+        List.of(), List.copyOf(ended), "no delete request is sent before the change is committed");
     write(ErrorCode.NONE);
     Set<TopicIdPartition> all = ended.remove();
     assertEquals(PARTITIONS, all.size());
@@ -262,7 +263,7 @@ class ShareGroupTest {
     assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), outcomes);
 
     passTime(SESSION_MS);
-    assertEquals(all, ended.remove(), "it is tried again");
+    assertEquals(all, ended.remove(), "the deletion is retried");
     release(outcomes);
     write(ErrorCode.NONE);
     onEnded(all);
@@ -272,10 +273,10 @@ class ShareGroupTest {
   }
 
   @Test
-  void whatItDidWithADeletedTopicIsForgotten() {
+  void deletesShareStateOfDeletedTopic() {
     beat("a", 0);
     write(ErrorCode.NONE);
-    begin();
+    completeInitialization();
     write(ErrorCode.NONE);
     Effects out = new Effects();
     group.onTopicsGone(Set.of(new Uuid(1, 2)), nowMs, out);
@@ -302,7 +303,7 @@ class ShareGroupTest {
   }
 
   @Test
-  void everyPartitionHasAReaderAndEveryReaderAPartitionWhateverFails() {
+  void assignsEveryPartitionAndMemberDespiteAppendFailures() {
     for (int seed = 0; seed < 50; seed++) {
       Random random = new Random(seed);
       log.clear();
@@ -323,7 +324,7 @@ class ShareGroupTest {
         } else if (what < 5) {
           write(calm || random.nextInt(5) > 0 ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS);
         } else if (what == 5) {
-          begin();
+          completeInitialization();
         } else {
           members.replaceAll((id, epoch) -> told.containsKey(id) ? epochOf(id) : epoch);
           members.forEach(this::beat);
@@ -352,7 +353,7 @@ class ShareGroupTest {
     }
   }
 
-  /** Whoever was refused begins again. */
+  /** Returns the member's last epoch, or 0 to rejoin after an error. */
   private int epochOf(String memberId) {
     ShareHeartbeatResult last = told.get(memberId);
     return last == null || last.error() != ErrorCode.NONE ? 0 : last.epoch();

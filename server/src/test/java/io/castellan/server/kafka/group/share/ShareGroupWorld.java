@@ -33,8 +33,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinator of a share group, whose broker may be replaced between any two appends, its log,
- * and the coordinators of states, in whatever order a seed brings.
+ * Simulates the coordinator of a share group with its log and the share coordinators. A seed
+ * determines the order of events and the injected faults, including failovers between any two
+ * appends.
  */
 final class ShareGroupWorld {
   static final String GROUP = "g";
@@ -46,22 +47,22 @@ final class ShareGroupWorld {
   final SimulatedStates states;
   long nowMs = 1_000_000;
 
-  /** No more faults: whatever is under way ends well. */
+  /** Disables fault injection, so that everything in flight succeeds. */
   boolean calm;
 
-  /** What compaction leaves of it: the last record of every key, in the order of the log. */
+  /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
   private final ArrayDeque<Effects.Append> appends = new ArrayDeque<>();
   private ClusterImage image = ClusterImage.empty("c");
   private int partitionCount;
 
-  /** Whether the log may say more than the coordinator was told. */
+  /** Whether the log may have records whose append was reported as failed. */
   private boolean untold;
 
   private boolean deleting;
 
-  /** Whether somebody has spoilt the log: then it may say anything, and only that goes on. */
+  /** Whether the log was corrupted. After that, only the absence of crashes is checked. */
   private boolean damaged;
 
   private GroupShard shard;
@@ -73,7 +74,7 @@ final class ShareGroupWorld {
     shard = replayed(new Effects());
   }
 
-  /** The topic gets a partition more. */
+  /** Adds a partition to the topic. */
   void grow() {
     partitionCount++;
     ClusterDelta delta = new ClusterDelta();
@@ -91,9 +92,12 @@ final class ShareGroupWorld {
     return partitionCount;
   }
 
-  // ---- the coordinator ----
+  // ---- group coordinator ----
 
-  /** How one coordinator talks with those of the states; what it hears later is for it alone. */
+  /**
+   * The share coordinator client of one group coordinator. Responses are dropped after that
+   * coordinator is replaced.
+   */
   private final class Beginnings implements GroupStates {
     private final StateBeginnings real =
         new StateBeginnings(
@@ -122,7 +126,7 @@ final class ShareGroupWorld {
     }
   }
 
-  /** Another coordinator that has read the log. */
+  /** Returns a new coordinator loaded from the log. */
   private GroupShard replayed(Effects out) {
     Beginnings beginnings = new Beginnings();
     MemberTimes times = new MemberTimes(SESSION_MS, HEARTBEAT_MS);
@@ -149,7 +153,7 @@ final class ShareGroupWorld {
     return fresh;
   }
 
-  /** A request to the group. */
+  /** An action on the share group. */
   interface Request {
     void run(ShareGroup group, Effects out);
   }
@@ -168,7 +172,7 @@ final class ShareGroupWorld {
     carryOut(out);
   }
 
-  /** An admin deletes the group. */
+  /** Deletes the group, as a DeleteGroups request does. */
   void delete(Consumer<ErrorCode> answer) {
     Effects out = new Effects();
     deleting = true;
@@ -188,9 +192,11 @@ final class ShareGroupWorld {
     out.answers().forEach(Runnable::run);
   }
 
-  // ---- what happens by itself ----
+  // ---- simulated events ----
 
-  /** Something happens that is not a member's doing. */
+  /**
+   * Advances time and runs one random event: an append, a share coordinator request or a failover.
+   */
   void step() {
     nowMs += random.nextInt(100);
     int dice = random.nextInt(calm ? 90 : 100);
@@ -240,7 +246,7 @@ final class ShareGroupWorld {
     }
   }
 
-  /** What was on its way may have come into the log, or some of it. */
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private void failOver() {
     int stored = random.nextInt(appends.size() + 1);
     List<Effects.Append> underWay = new ArrayList<>(appends);
@@ -262,7 +268,7 @@ final class ShareGroupWorld {
     carryOut(out);
   }
 
-  /** Somebody spoils the log, and another broker has to coordinate with what is left. */
+  /** Corrupts the log and fails over to a coordinator that loads it. */
   void damage() {
     damaged = true;
     states.trusting = true;
@@ -272,20 +278,20 @@ final class ShareGroupWorld {
     failOver();
   }
 
-  // ---- what must hold ----
+  // ---- invariants ----
 
   boolean isQuiet() {
     return appends.isEmpty() && states.isQuiet();
   }
 
-  /** Whoever reads the log knows what the coordinator knows. */
+  /** Checks that replaying the log yields the coordinator's current state. */
   private void checkReplay() {
     if (appends.isEmpty() && !untold && !damaged) {
       assertEquals(tables(shard), tables(replayed(new Effects())));
     }
   }
 
-  /** All that the log knows of the group; empty when there is none. */
+  /** Returns the group's persistent state; empty if the group does not exist. */
   private static List<Object> tables(GroupShard shard) {
     if (!(shard.group(GROUP) instanceof ShareGroup group) || !group.isStored()) {
       return List.of();

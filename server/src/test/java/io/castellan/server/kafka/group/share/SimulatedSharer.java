@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A member of a share group, whose requests and their answers may be lost or repeated. */
+/** A simulated share group member whose requests and responses may be lost or repeated. */
 final class SimulatedSharer {
   private final ShareGroupWorld world;
   private final String id;
@@ -35,7 +35,8 @@ final class SimulatedSharer {
     if (isLost()) {
       return;
     }
-    if (isLost()) { // the connection breaks after the request has come through, and it asks again
+    if (isLost()) {
+      // the connection drops after the request is delivered, and the client retries
       world.ask(
           (group, out) -> group.heartbeat(heartbeat, lost -> {}, world.nowMs, out), epoch == 0);
     }
@@ -68,7 +69,7 @@ final class SimulatedSharer {
     }
   }
 
-  /** It says goodbye. */
+  /** Sends a heartbeat that leaves the group. */
   void leave() {
     ShareHeartbeat goodbye = new ShareHeartbeat(id, -1, null, id, "/h", null);
     world.ask((group, out) -> group.heartbeat(goodbye, answer -> {}, world.nowMs, out), false);

@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators of states as a share group's coordinator knows them: what it asks is lost, or
- * done without an answer, and the beginning of a partition may come long after it was given up. Who
- * has read a partition must never lose how far it is, unless the group ends with it.
+ * Simulates the share coordinators as seen by a group coordinator. Requests or responses may be
+ * lost, and an initialization may arrive long after it timed out. Checks that the progress of a
+ * consumed partition is never lost unless the group deletes it.
  */
 final class SimulatedStates implements StateStore {
   private final Random random;
@@ -29,16 +29,16 @@ final class SimulatedStates implements StateStore {
   private final List<Runnable> underWay = new ArrayList<>();
   private final List<Runnable> late = new ArrayList<>();
 
-  /** Those under way that a group begins with. */
+  /** The in-flight requests that are initializations. */
   private final Set<Runnable> beginnings = new HashSet<>();
 
-  /** What the group has said that it ends with. */
+  /** The share partitions whose deletion the group has requested. */
   private final Set<ShareKey> ending = new HashSet<>();
 
-  /** No more faults. */
+  /** Disables fault injection. */
   boolean calm;
 
-  /** The group does not know itself how far it is: nothing it does is wrong. */
+  /** Disables the invariant checks, because the group's own log is corrupt. */
   boolean trusting;
 
   private record State(int epoch, boolean isRead) {}
@@ -51,32 +51,35 @@ final class SimulatedStates implements StateStore {
     return new ShareKey(ShareGroupWorld.GROUP, partition.topicId(), partition.partition());
   }
 
-  /** A member reads a partition. */
+  /** Records that a member consumes the partition. */
   void read(TopicIdPartition partition) {
     State state = states.get(key(partition));
     if (state != null) {
       states.put(key(partition), new State(state.epoch, true));
     } else if (!trusting) {
-      throw new AssertionError("nobody knows where to begin with " + partition);
+      throw new AssertionError(
+          "Partition was assigned before its state was initialized: " + partition);
     }
   }
 
-  /** The group wants to end with partitions. */
+  /** Records that the group requested the deletion of the partitions' state. */
   void onEnding(Set<TopicIdPartition> partitions) {
     partitions.forEach(partition -> ending.add(key(partition)));
   }
 
-  /** The group wants to begin with partitions. */
+  /** Records that the group requested the initialization of the partitions. */
   void onBeginning(Set<TopicIdPartition> partitions) {
     partitions.forEach(partition -> ending.remove(key(partition)));
   }
 
-  /** The group is deleted: another one of its name must not go on where it was. */
+  /**
+   * Checks that a deleted group left no progress that a new group with the same id would inherit.
+   */
   void checkNothingIsLeft() {
     states.forEach(
         (key, state) -> {
           if (state.isRead) {
-            throw new AssertionError("left behind: " + key);
+            throw new AssertionError("Share state remains after the group was deleted: " + key);
           }
         });
   }
@@ -84,11 +87,14 @@ final class SimulatedStates implements StateStore {
   private void replace(ShareKey key, @Nullable State state) {
     State before = state == null ? states.remove(key) : states.put(key, state);
     if (before != null && before.isRead && !ending.contains(key) && !trusting) {
-      throw new AssertionError("it is forgotten how far the group was with " + key);
+      throw new AssertionError("Share group progress was lost for " + key);
     }
   }
 
-  /** The group has another coordinator; what the last one has said may arrive whenever it likes. */
+  /**
+   * Called on a group coordinator failover. The old coordinator's initializations may now be
+   * delayed arbitrarily.
+   */
   void onFailOver() {
     for (Runnable question : List.copyOf(underWay)) {
       if (!calm && beginnings.contains(question) && random.nextBoolean()) {
@@ -98,7 +104,7 @@ final class SimulatedStates implements StateStore {
     }
   }
 
-  /** One of the questions arrives. */
+  /** Delivers one request. */
   void step() {
     if (!underWay.isEmpty()) {
       underWay.remove(0).run();
@@ -153,12 +159,12 @@ final class SimulatedStates implements StateStore {
   @Override
   public void read(
       ShareKey key, int leaderEpoch, BiConsumer<ErrorCode, @Nullable StoredState> answer) {
-    throw new AssertionError("for leaders");
+    throw new AssertionError("Only partition leaders read share state");
   }
 
   @Override
   public void write(StateWrite write, Consumer<ErrorCode> answer) {
-    throw new AssertionError("for leaders");
+    throw new AssertionError("Only partition leaders write share state");
   }
 
   @Override

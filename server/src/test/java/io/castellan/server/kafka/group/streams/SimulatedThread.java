@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread of a streams application as the protocol sees it: it does what answers say, a while
- * later, and says what it has when that has changed or it has missed an answer.
+ * A simulated stream thread. It applies assignments after a random delay, and reports its owned
+ * tasks when they change or a response was lost.
  */
 final class SimulatedThread {
   final String memberId;
@@ -32,7 +32,7 @@ final class SimulatedThread {
     this.processId = processId;
   }
 
-  /** The tasks that it runs, as it believes. */
+  /** Returns the tasks that the thread is running. */
   Map<TaskId, Role> has() {
     return has;
   }
@@ -41,7 +41,7 @@ final class SimulatedThread {
     return epoch;
   }
 
-  /** Something that it does by itself. */
+  /** Either applies a pending assignment or sends a heartbeat. */
   void step() {
     if (shallHave != null && world.random.nextBoolean()) {
       settle(shallHave);
@@ -50,7 +50,7 @@ final class SimulatedThread {
     }
   }
 
-  /** Gives up first, then takes on what is new. */
+  /** Revokes tasks first, and takes on new ones in a later step. */
   private void settle(SortedMap<TaskId, Role> target) {
     SortedMap<TaskId, Role> kept = new TreeMap<>(has);
     kept.entrySet().removeIf(task -> target.get(task.getKey()) != task.getValue());
@@ -87,7 +87,7 @@ final class SimulatedThread {
             false);
     boolean answerArrives = world.calm || world.random.nextInt(10) > 0;
     if (!world.calm && world.random.nextInt(20) == 0) {
-      saysAll = true; // it never got there
+      saysAll = true; // the request is lost
       return;
     }
     waits = true;
@@ -121,7 +121,7 @@ final class SimulatedThread {
       }
       case UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, GROUP_ID_NOT_FOUND -> {
         if (epoch == 0 && error == ErrorCode.FENCED_MEMBER_EPOCH) {
-          throw new AssertionError(memberId + " has begun anew: " + response);
+          throw new AssertionError(memberId + " was fenced while rejoining: " + response);
         }
         epoch = 0;
         has = new TreeMap<>();

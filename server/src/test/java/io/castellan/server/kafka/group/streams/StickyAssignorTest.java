@@ -47,7 +47,7 @@ class StickyAssignorTest {
   }
 
   @Test
-  void membersKeepWhatTheyRunWhenAnotherJoins() {
+  void membersKeepTheirTasksWhenAnotherJoins() {
     List<TopologyPlan.Part> parts = List.of(part("0", 4, true));
     Map<String, SortedMap<TaskId, Role>> first =
         StickyAssignor.assign(
@@ -70,7 +70,7 @@ class StickyAssignorTest {
   }
 
   @Test
-  void aTaskGoesWhereItsStateIs() {
+  void assignsTaskToMemberWithMostRecentState() {
     TaskId task = new TaskId("0", 0);
     Candidate leftovers = new Candidate("a", "p1", Map.of(), Map.of(task, 100L), List.of());
     Candidate more = new Candidate("b", "p2", Map.of(), Map.of(task, 900L), List.of());
@@ -87,7 +87,7 @@ class StickyAssignorTest {
   }
 
   @Test
-  void aProcessWithTwoThreadsTakesTwiceAsMuch() {
+  void processWithTwoThreadsGetsTwiceAsManyTasks() {
     Map<String, SortedMap<TaskId, Role>> assigned =
         StickyAssignor.assign(
             List.of(
@@ -108,7 +108,7 @@ class StickyAssignorTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void everyTaskHasOneOwnerAndCopiesElsewhere(long seed) {
+  void everyTaskHasOneActiveOwnerAndStandbysOnOtherProcesses(long seed) {
     Random random = new Random(seed);
     List<TopologyPlan.Part> parts = new ArrayList<>();
     for (int i = 0; i < 1 + random.nextInt(3); i++) {
@@ -138,9 +138,15 @@ class StickyAssignorTest {
       List<Candidate> again = new ArrayList<>();
       members.forEach((id, process) -> again.add(member(id, process, of(now, id))));
       Collections.shuffle(again, random);
-      assertEquals(now, StickyAssignor.assign(again, parts, replicas), "moves for nothing");
+      assertEquals(
+          now,
+          StickyAssignor.assign(again, parts, replicas),
+          "reassigning the result must move no tasks");
       Collections.shuffle(candidates, random);
-      assertEquals(now, StickyAssignor.assign(candidates, parts, replicas), "order decides");
+      assertEquals(
+          now,
+          StickyAssignor.assign(candidates, parts, replicas),
+          "member order must not affect the assignment");
       before = now;
     }
   }
@@ -158,7 +164,9 @@ class StickyAssignorTest {
             tasks.forEach(
                 (task, role) -> {
                   roles.computeIfAbsent(task, id -> new ArrayList<>()).add(role);
-                  assertTrue(onProcess.add(members.get(memberId) + task), "twice on a process");
+                  assertTrue(
+                      onProcess.add(members.get(memberId) + task),
+                      "a process has the same task twice");
                 }));
     int processes = new HashSet<>(members.values()).size();
     for (TopologyPlan.Part part : parts) {
@@ -171,10 +179,12 @@ class StickyAssignorTest {
     }
     LongSummaryStatistics active =
         assigned.values().stream().mapToLong(has -> count(has, Role.ACTIVE)).summaryStatistics();
-    assertTrue(active.getMax() - active.getMin() <= 1, "uneven: " + assigned);
+    assertTrue(active.getMax() - active.getMin() <= 1, "active tasks are unbalanced: " + assigned);
   }
 
-  /** Active tasks that need not move: of each member what is within the share it can have. */
+  /**
+   * Returns the maximum number of active tasks that can stay with their owners within the quotas.
+   */
   private static long mostThatCanStay(
       Map<String, SortedMap<TaskId, Role>> before,
       Set<String> members,
@@ -207,7 +217,7 @@ class StickyAssignorTest {
     return stay;
   }
 
-  /** No copy could go to another place and make the work more even. */
+  /** Asserts that moving any standby task would not improve the balance. */
   private static void assertLevel(
       Map<String, SortedMap<TaskId, Role>> assigned, Map<String, String> members) {
     Set<String> onProcess = new HashSet<>();
@@ -223,16 +233,19 @@ class StickyAssignorTest {
                               role == Role.STANDBY
                                   && (Objects.equals(process, members.get(from))
                                       || !onProcess.contains(process + task));
-                          assertTrue(!may || others.size() + 1 >= has.size(), "idle: " + to);
+                          assertTrue(
+                              !may || others.size() + 1 >= has.size(),
+                              "a standby task should have moved to underloaded member " + to);
                         })));
   }
 
-  /** Two zones of three processes each: a copy is never in the zone of the active task. */
+  /** With two zones of three processes each, a standby is never in the zone of its active task. */
   @Test
-  void copiesAreKeptWhereTagsDiffer() {
+  void placesStandbysOnProcessesWithDifferentTags() {
     List<TopologyPlan.Part> parts = List.of(part("0", 12, true));
     Map<String, SortedMap<TaskId, Role>> now = new HashMap<>();
-    for (int zones : new int[] {1, 2}) { // first all say that they are in one
+    for (int zones : new int[] {1, 2}) {
+      // in the first round all processes are in the same zone
       List<Candidate> members = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
         Map<TaskId, Role> had = now.getOrDefault("m" + i, new TreeMap<>());
@@ -257,7 +270,7 @@ class StickyAssignorTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void tagsNeverMoveWhatIsWellPlaced(long seed) {
+  void assignmentWithTagsIsStable(long seed) {
     Random random = new Random(seed);
     List<TopologyPlan.Part> parts = List.of(part("0", 1 + random.nextInt(12), true));
     int replicas = 1 + random.nextInt(2);
@@ -278,12 +291,15 @@ class StickyAssignorTest {
       }
       Collections.shuffle(again, random);
 
-      assertEquals(now, StickyAssignor.assign(again, parts, replicas), "moves for nothing");
+      assertEquals(
+          now,
+          StickyAssignor.assign(again, parts, replicas),
+          "reassigning the result must move no tasks");
     }
   }
 
   @Test
-  void theCopyOfATaskTakesOverAndAnotherIsMade() {
+  void promotesStandbyAndReplacesItWhenOwnerLeaves() {
     List<TopologyPlan.Part> parts = List.of(part("0", 6, true));
     List<Candidate> three =
         List.of(
@@ -309,7 +325,7 @@ class StickyAssignorTest {
   }
 
   @Test
-  void tenThousandTasksAreSoonGivenOut() {
+  void assignsTenThousandTasksWithinTimeLimit() {
     List<TopologyPlan.Part> parts = List.of(part("0", 5_000, true), part("1", 5_000, true));
     List<Candidate> members = new ArrayList<>(List.of(member("m0", "p0", Map.of())));
     Map<String, SortedMap<TaskId, Role>> first = StickyAssignor.assign(members, parts, 2);

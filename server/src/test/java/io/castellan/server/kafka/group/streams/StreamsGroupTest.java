@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What members of a streams group are told; the texts and epochs are those of stock 4.4. */
+/**
+ * Tests the heartbeat responses of a streams group. The expected messages and epochs are those of
+ * Apache Kafka 4.4.
+ */
 class StreamsGroupTest {
   private final StreamsWorld world = new StreamsWorld(0);
 
@@ -31,7 +34,7 @@ class StreamsGroupTest {
     world.setTopic("text", 2);
   }
 
-  // ---- a member's side ----
+  // ---- request helpers ----
 
   private static List<TaskIds> ids(String... tasks) {
     TreeMap<String, List<Integer>> byPart = new TreeMap<>();
@@ -66,9 +69,9 @@ class StreamsGroupTest {
   }
 
   /**
-   * A heartbeat.
+   * Builds a heartbeat request.
    *
-   * @param owned active tasks; null to say nothing
+   * @param owned the owned active tasks; null to omit them
    */
   private static Request beat(
       String member, @Nullable String instance, int epoch, @Nullable List<TaskIds> owned) {
@@ -124,12 +127,12 @@ class StreamsGroupTest {
     assertEquals(message, response.errorMessage());
   }
 
-  // ---- what holds ----
+  // ---- tests ----
 
   @Test
-  void aLastHeartbeatThatIsWrittenWithTheLeaveDoesNotUndoIt() {
+  void heartbeatBatchedWithTemporaryLeaveDoesNotUndoIt() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
-    world.send(join("b", null, 0), outcome -> {}); // keeps the log busy
+    world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
     world.send(beat("a", "i", epoch, null), outcome -> {});
     send(beat("a", "i", -2, null));
 
@@ -137,10 +140,10 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aMemberWhoseHeartbeatIsQueuedBehindALogWriteIsNotEvicted() {
+  void memberWithHeartbeatQueuedBehindWriteIsNotEvicted() {
     int epoch = send(join("a", null, 0)).memberEpoch();
     world.pass(44_000);
-    world.send(join("b", null, 0), outcome -> {}); // keeps the log busy
+    world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
     List<HeartbeatOutcome> queued = new ArrayList<>();
     world.send(beat("a", null, epoch, null), queued::add);
     world.pass(2_000);
@@ -153,7 +156,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aMemberThatKeepsRevokedTasksIsEvictedAlthoughItSendsHeartbeats() {
+  void memberThatKeepsRevokedTasksIsEvictedDespiteHeartbeats() {
     send(join("a", null, 0));
     int epoch = send(beat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
@@ -173,7 +176,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aFullGroupTakesOnlyThoseWhoHaveAPlace() {
+  void fullGroupAdmitsOnlyExistingMembers() {
     world.settings = new StreamsSettings(45_000, 5_000, 2, 60_000, 10_000, 0, 0, 0, List.of());
     send(join("a", null, 0));
     send(join("b", "i", 0));
@@ -190,7 +193,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void theFirstMemberGetsItsTasksOnceTheInternalTopicsAreThere() {
+  void assignsTasksOnceInternalTopicsExist() {
     Response first = send(join("a", null, 0));
     Response then = send(beat("a", null, first.memberEpoch(), null));
 
@@ -205,7 +208,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aTaskIsGivenOnlyWhenItsOwnerHasLetGoOfIt() {
+  void assignsTaskOnlyAfterPreviousOwnerRevokesIt() {
     send(join("a", null, 0));
     int epoch = send(beat("a", null, 2, null)).memberEpoch();
 
@@ -224,7 +227,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void theFirstAssignmentWaitsForMoreMembers() {
+  void firstAssignmentWaitsForInitialRebalanceDelay() {
     world.settings =
         new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 3_000, 1_000, 0, List.of());
     world.setTopic("by-word", 2);
@@ -245,9 +248,9 @@ class StreamsGroupTest {
     assertEquals("Reconciling", world.group().stateText());
   }
 
-  /** It would have to wait until its session is over, and its tasks with it. */
+  /** Otherwise the member and its tasks would be idle until its session expires. */
   @Test
-  void aMemberThatWasFencedIsBackAtOnce() {
+  void fencedMemberCanRejoinImmediately() {
     send(join("a", null, 0));
     int epoch = send(beat("a", null, 2, null)).memberEpoch();
     Response fenced = send(beat("a", null, epoch + 1, null));
@@ -261,7 +264,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void tasksAreAssignedThoughTheLastCoordinatorsClockWasAhead() {
+  void assignsTasksWhenPreviousCoordinatorClockWasAhead() {
     world.settings =
         new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 0, 1_000, 0, List.of());
     world.setTopic("by-word", 2);
@@ -277,7 +280,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void nobodyGivesUpTasksBeforeTheTopicsAreKnown() {
+  void doesNotRevokeTasksBeforeMetadataArrives() {
     world.setTopic("by-word", 2);
     world.setTopic("counts", 2);
     send(join("a", null, 0));
@@ -290,7 +293,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void offsetsAreKeptFromWhenTheLastMemberLeft() {
+  void offsetRetentionStartsWhenLastMemberLeaves() {
     send(join("a", null, 0));
     assertEquals(-1, world.group().retention().sinceMs("text", 5));
     long leftMs = world.nowMs;
@@ -301,7 +304,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void anotherTopologyIsRefusedAndAnOlderOneIsToldSo() {
+  void rejectsTopologyUpdateAndReportsStaleTopology() {
     send(join("a", null, 1));
     Response older = send(join("b", null, 0));
 
@@ -317,7 +320,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aStaticMemberComesBackToItsTasksUnderANewId() {
+  void staticMemberKeepsTasksWhenRejoiningWithNewId() {
     send(join("a", "one", 0));
     int epoch = send(beat("a", "one", 2, null)).memberEpoch();
     Response thief = send(join("x", "one", 0));
@@ -339,26 +342,26 @@ class StreamsGroupTest {
   }
 
   @Test
-  void whoIsSilentOrKeepsItsTasksIsOut() {
+  void evictsMembersOnSessionTimeoutAndRebalanceTimeout() {
     send(join("a", null, 0));
     int epoch = send(beat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
-    send(beat("a", null, epoch, null)); // has to give tasks up from now on
+    send(beat("a", null, epoch, null)); // starts the revocation for member a
     world.pass(40_000);
     send(beat("a", null, epoch, null));
-    world.pass(10_000); // b was not heard of for 50 s
+    world.pass(10_000); // member b has sent no heartbeat for 50 s
     world.commitAll();
 
     assertEquals(List.of("a"), List.copyOf(world.group().rows().members.rows().keySet()));
 
-    world.pass(12_000); // and a gave nothing up for 62 s
+    world.pass(12_000); // member a has not revoked its tasks for 62 s
     world.commitAll();
 
     assertEquals("Empty", world.group().stateText());
   }
 
   @Test
-  void whoseEndIsNotStoredIsNotKeptForEver() {
+  void retriesMemberRemovalAfterFailedWrite() {
     send(join("a", null, 0));
     world.send(beat("a", null, -1, null), answer -> {});
     assertTrue(world.group().expectsMembers());
@@ -372,7 +375,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aStaticMemberKeepsItsPlaceWhenItsReturnIsNotStored() {
+  void staticMemberKeepsSessionWhenRejoinWriteFails() {
     send(join("a", "one", 0));
     send(beat("a", "one", -2, null));
     world.send(join("a2", "one", 0), answer -> {});
@@ -388,7 +391,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void nothingIsLeftInTheLogOfAMemberThatWasRefused() {
+  void tombstonesCoverRecordsOfTimedOutJoin() {
     world.send(join("a", null, 0), answer -> {});
     world.loseAnswer();
 
@@ -397,7 +400,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void everybodyIsToldOfARequestToShutDown() {
+  void reportsShutdownRequestToOtherMembers() {
     send(join("a", null, 0));
     Request end =
         new Request(
@@ -426,7 +429,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void missingTagsAreToldToThoseWhoKnowTheStatus() {
+  void reportsMissingClientTags() {
     world.settings =
         new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 0, 0, 1, List.of("zone", "rack"));
     Request join = join("a", null, 0);
@@ -459,7 +462,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void membersLearnWhoAnswersQueriesForWhat() {
+  void returnsPartitionsByUserEndpoint() {
     send(join("a", null, 0));
     Response response = send(beat("a", null, 2, null));
 
@@ -476,7 +479,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void offsetsAreCommittedForTasksThatAreStillTheCommittersOwn() {
+  void acceptsStaleEpochCommitsOnlyForTasksStillOwned() {
     send(join("a", null, 0));
     int epoch = send(beat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
@@ -491,7 +494,7 @@ class StreamsGroupTest {
     assertTrue(
         older.contains(ErrorCode.NONE) && older.contains(ErrorCode.STALE_MEMBER_EPOCH),
         older::toString);
-    // Producers that do not know epochs take their errors for their own end.
+    // Older producers treat epoch errors as fatal, so they get ILLEGAL_GENERATION.
     List<ErrorCode> inTransaction = new ArrayList<>();
     for (int partition = 0; partition < 2; partition++) {
       inTransaction.add(commit(new Committer("a", null, epoch, true, false), partition));
@@ -513,7 +516,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void aHeartbeatIsRefusedThatIsNotOfItsTime() {
+  void rejectsHeartbeatWithWrongEpochUnknownMemberOrUnknownTask() {
     send(join("a", null, 0));
 
     assertRefused(

@@ -15,8 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A streams group under seeds: coordinators are replaced between any two appends, appends fail or
- * only seem to, heartbeats and answers are lost and repeated, members come, go and fall silent.
+ * Randomized simulation of a streams group. The coordinator fails over between any two appends,
+ * appends fail or time out after succeeding, heartbeats and responses are lost or repeated, and
+ * members join and time out.
  */
 class StreamsSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 15);
@@ -29,12 +30,12 @@ class StreamsSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void everyTaskHasOneOwnerAndAllRunInTheEnd(long seed) {
+  void tasksNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
     live(seed, false);
   }
 
   @Test
-  void findsOutWhenAnswersDoNotWaitForTheLog() {
+  void simulationDetectsResponsesSentBeforeCommit() {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -44,10 +45,10 @@ class StreamsSimulationTest {
         });
   }
 
-  /** Members come to a coordinator that has read what somebody has left of the log. */
+  /** Members join a coordinator that has loaded a corrupt log. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void aCoordinatorLivesWithWhateverItCanRead(long seed) {
+  void coordinatorSurvivesCorruptGroupRecords(long seed) {
     StreamsWorld world = new StreamsWorld(seed);
     world.setTopic("text", PARTITIONS);
     List<SimulatedThread> threads = new ArrayList<>();
@@ -60,7 +61,7 @@ class StreamsSimulationTest {
         world.group().describe();
       }
       if (threads.size() > 3) {
-        threads.remove(0); // killed
+        threads.remove(0); // the member crashes without leaving
       }
       if (round > 3) {
         world.damage();
@@ -90,7 +91,8 @@ class StreamsSimulationTest {
         live.add(new SimulatedThread(world, "m" + number, "p" + number++ % 3));
       }
       if (live.size() > 1 && world.random.nextInt(200) == 0) {
-        live.remove(world.random.nextInt(live.size())); // killed
+        // the member crashes without leaving
+        live.remove(world.random.nextInt(live.size()));
       }
       live.get(world.random.nextInt(live.size())).step();
       step(world);
@@ -102,7 +104,7 @@ class StreamsSimulationTest {
       live.forEach(SimulatedThread::step);
       step(world);
     }
-    assertTrue(left > 0, () -> "never settles: " + world.group().stateText() + " " + live);
+    assertTrue(left > 0, () -> "group did not converge: " + world.group().stateText() + " " + live);
     assertEquals(2 * PARTITIONS, countActive(live));
   }
 
@@ -119,7 +121,7 @@ class StreamsSimulationTest {
     world.assertReplayGivesTheSame();
   }
 
-  /** Whatever the coordinator believes: no two threads run the same task. */
+  /** Checks on the client side that no two threads run the same active task. */
   private static void checkRunning(List<SimulatedThread> live) {
     Map<TaskId, SimulatedThread> running = new HashMap<>();
     for (SimulatedThread thread : live) {
@@ -128,7 +130,8 @@ class StreamsSimulationTest {
           .forEach(
               (task, role) -> {
                 SimulatedThread other = role == Role.ACTIVE ? running.put(task, thread) : null;
-                assertNull(other, () -> thread + " runs what another one does");
+                assertNull(
+                    other, () -> thread + " runs an active task that another thread also runs");
               });
     }
   }

@@ -28,8 +28,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * One streams group whose coordinator may be replaced between any two appends, its log, and the
- * cluster's topics. What is lost or fails is decided here, by a seed.
+ * Simulates the coordinator of one streams group with its log and topic metadata. A seed determines
+ * the injected faults, including failovers between any two appends.
  */
 final class StreamsWorld {
   static final String GROUP = "word-count";
@@ -37,10 +37,10 @@ final class StreamsWorld {
   final Random random;
   long nowMs = 1_000_000;
 
-  /** No more faults. */
+  /** Disables fault injection. */
   boolean calm;
 
-  /** Members are answered before what they are told stands in the log: left out on purpose. */
+  /** Injects a bug: responses are sent before their records are committed. */
   boolean hasty;
 
   StreamsSettings settings =
@@ -48,18 +48,18 @@ final class StreamsWorld {
 
   private ClusterImage cluster = ClusterImage.empty("cluster");
 
-  /** What compaction leaves of it: the last record of every key. */
+  /** The compacted log: the last record of each key. */
   private final Map<String, CoordinatorRecord> log = new LinkedHashMap<>();
 
   private final ArrayDeque<Effects.Append> appends = new ArrayDeque<>();
 
-  /** Whether the log may say more than the coordinator was told. */
+  /** Whether the log may have records whose append was reported as failed. */
   private boolean untold;
 
-  /** Whether the log has changed since it was compared. */
+  /** Whether the log has changed since the last replay check. */
   private boolean unchecked;
 
-  /** Whether somebody has spoilt the log: then it may say anything, and only that goes on. */
+  /** Whether the log was corrupted. After that, only the absence of crashes is checked. */
   private boolean damaged;
 
   private StreamsGroup group;
@@ -69,14 +69,14 @@ final class StreamsWorld {
     group = newGroup();
   }
 
-  /** A place that needs no waking: {@link #pass} looks at the group each time. */
+  /** A shard handle without a timer; {@link #pass} polls the group instead. */
   private static final class Alone implements ModernGroup.Seat {
     @Override
     public void rearm() {}
 
     @Override
     public void leaveTo(Group successor) {
-      throw new AssertionError("a streams group has no successor");
+      throw new AssertionError("A streams group must never be replaced by another group type");
     }
   }
 
@@ -100,7 +100,7 @@ final class StreamsWorld {
     cluster = cluster.apply(delta);
   }
 
-  /** The broker has just started, and does not know yet which there are. */
+  /** Simulates a broker that has just started and has no topic metadata yet. */
   void forgetTopics() {
     cluster = ClusterImage.empty("cluster");
   }
@@ -131,7 +131,7 @@ final class StreamsWorld {
     }
   }
 
-  // ---- what happens by itself ----
+  // ---- simulated events ----
 
   void pass(long millis) {
     nowMs += millis;
@@ -142,7 +142,7 @@ final class StreamsWorld {
     }
   }
 
-  /** The log takes what waits. */
+  /** Completes all pending appends. */
   void commitAll() {
     while (!appends.isEmpty()) {
       commitAppend();
@@ -167,14 +167,14 @@ final class StreamsWorld {
     carryOut(next);
   }
 
-  /** The log does not take what comes next. */
+  /** Fails the next append without writing it. */
   void refuseAppend() {
     Effects next = new Effects();
     appends.remove().whenCommitted().onCommitted(ErrorCode.NOT_ENOUGH_REPLICAS, nowMs, next);
     carryOut(next);
   }
 
-  /** The log takes what comes next, but nobody is told so. */
+  /** Writes the next append but reports a timeout. */
   void loseAnswer() {
     Effects.Append append = appends.remove();
     write(append);
@@ -183,7 +183,7 @@ final class StreamsWorld {
     carryOut(next);
   }
 
-  /** Take the group out of the log; tells whether nothing is left of it. */
+  /** Writes the group's tombstones and returns whether the log is then empty. */
   boolean bury() {
     write(new Effects.Append(group.tombstones(), null, (error, atMs, next) -> {}));
     return log.isEmpty();
@@ -200,13 +200,13 @@ final class StreamsWorld {
     }
   }
 
-  /** Another broker coordinates, whose clock is another one. */
+  /** Fails over to a coordinator whose clock is skewed. */
   void failOver(long skewMs) {
     nowMs += skewMs;
     failOver();
   }
 
-  /** Another broker coordinates; a part of what was on its way into the log has arrived. */
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
     Effects farewell = new Effects();
@@ -254,7 +254,7 @@ final class StreamsWorld {
         value == null ? null : Unpooled.wrappedBuffer(value));
   }
 
-  /** Somebody spoils the log, and another broker has to coordinate with what is left. */
+  /** Corrupts the log and fails over to a coordinator that loads it. */
   void damage() {
     damaged = true;
     List<CoordinatorRecord> left = DamagedLog.of(List.copyOf(log.values()), random);
@@ -271,9 +271,9 @@ final class StreamsWorld {
     return in.readCharSequence(in.readShort(), StandardCharsets.UTF_8).toString();
   }
 
-  // ---- what must hold ----
+  // ---- invariants ----
 
-  /** Nobody else has an active task, and no process has a task twice. */
+  /** Asserts that each active task has one owner and that no process holds a task twice. */
   void assertOneOwner() {
     Map<TaskId, String> active = new HashMap<>();
     Map<String, String> onProcess = new HashMap<>();
@@ -284,7 +284,7 @@ final class StreamsWorld {
             (memberId, progress) -> {
               MemberMetadata member = rows.members.get(memberId);
               if (member == null) {
-                throw new AssertionError("who is no member has tasks: " + memberId);
+                throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
               }
               String processId = member.processId();
               Map<TaskId, Hold> all = new TreeMap<>(progress.held());
@@ -310,18 +310,20 @@ final class StreamsWorld {
 
   private static void expectNone(String other, TaskId task, String memberId) {
     if (other != null) {
-      throw new AssertionError(task + ": both " + other + " and " + memberId + " have it");
+      throw new AssertionError(
+          task + " is held by both " + other + " and " + memberId + " at the same time");
     }
   }
 
-  /** Whoever reads the log knows what the coordinator knows. */
+  /** Asserts that replaying the log yields the coordinator's current state. */
   void assertReplayGivesTheSame() {
     if (unchecked && appends.isEmpty() && !untold && !hasty && !damaged) {
       unchecked = false;
       String lived = tables(group.rows());
       String replayed = tables(replayed().rows());
       if (!lived.equals(replayed)) {
-        throw new AssertionError("lived   " + lived + "\nreplayed " + replayed);
+        throw new AssertionError(
+            "Replayed state differs\nin memory " + lived + "\nreplayed  " + replayed);
       }
     }
   }

@@ -6,11 +6,11 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopo
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TopicInfo;
 import java.util.List;
 
-/** What applications run in tests. */
+/** Builds streams topologies for tests. */
 final class Topologies {
   private Topologies() {}
 
-  /** Reads "text", repartitions by word, counts. */
+  /** Returns a topology that reads "text", repartitions by word and counts. */
   static Request.Topology wordCount(int epoch) {
     return new Request.Topology(
         epoch,

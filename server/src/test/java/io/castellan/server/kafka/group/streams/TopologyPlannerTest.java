@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What topologies come to; the texts are those of stock 4.4. */
+/** Tests topology configuration. The expected messages are those of Apache Kafka 4.4. */
 class TopologyPlannerTest {
   private static TopologyPlan plan(Map<String, Integer> topics, Subtopology... parts)
       throws Refusal {
@@ -56,7 +56,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void internalTopicsTakeThePartitionsOfWhatFeedsThem() throws Refusal {
+  void internalTopicsInheritUpstreamPartitionCount() throws Refusal {
     Subtopology counter =
         part("1", List.of(), List.of(topic("by-word", 0)), List.of(), List.of("counts"));
 
@@ -80,7 +80,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void missingSourcesAreNamedThreeAtMost() throws Refusal {
+  void listsAtMostThreeMissingSourceTopics() throws Refusal {
     TopologyPlan plan =
         plan(
             Map.of("c", 1),
@@ -95,7 +95,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void joinedSourcesNeedEqualPartitions() throws Refusal {
+  void copartitionedSourcesNeedEqualPartitionCounts() throws Refusal {
     Subtopology join =
         part(
             "0",
@@ -114,7 +114,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void aRepartitionTopicFollowsTheSourceThatItIsJoinedWith() throws Refusal {
+  void repartitionTopicAdoptsCountOfCopartitionedSource() throws Refusal {
     Subtopology join =
         part(
             "1",
@@ -141,7 +141,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void withoutASourceTheFixedRepartitionTopicsLead() throws Refusal {
+  void fixedRepartitionTopicsDetermineCountWithoutSourceTopic() throws Refusal {
     CopartitionGroup all = together(List.of(), List.of((short) 0, (short) 1, (short) 2));
     Map<String, Integer> topics = Map.of("in", 6);
     Subtopology writer = writer("in", "x", "y", "z");
@@ -166,7 +166,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void theLargestInputCountsHoweverFarUpItIs() throws Refusal {
+  void largestUpstreamInputDeterminesPartitionCount() throws Refusal {
     Subtopology last = part("0", List.of(), List.of(topic("c", 0)), List.of(), List.of());
     Subtopology middle =
         part("1", List.of("small"), List.of(topic("b", 0)), List.of("c"), List.of());
@@ -180,7 +180,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void anInternalTopicOfAnotherSizeIsNeverTouched() throws Refusal {
+  void reportsExistingInternalTopicWithWrongPartitionCount() throws Refusal {
     TopologyPlan plan =
         plan(
             Map.of("in", 2, "store", 5),
@@ -195,7 +195,7 @@ class TopologyPlannerTest {
   }
 
   @Test
-  void whatCanNeverBeRightIsRefused() {
+  void rejectsUnresolvableTopologies() {
     Subtopology a = part("0", List.of(), List.of(topic("rp-b", 0)), List.of("rp-a"), List.of());
     Subtopology b = part("1", List.of(), List.of(topic("rp-a", 0)), List.of("rp-b"), List.of());
     Subtopology unfed = part("0", List.of("in"), List.of(topic("rp", 0)), List.of(), List.of());
