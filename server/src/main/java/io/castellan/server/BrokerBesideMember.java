@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker of a process that is a member of an ensemble, too. Brokers on all machines need that
- * member's vote: so when the disks of this broker fail, it closes alone, or does not start, and the
- * member serves on. Not every such failure is for good (too many open files, a volume that is
- * mounted late), so the broker begins anew after a while, and again, until it can.
+ * Supervises a broker that shares its process with a ZooKeeper ensemble member. The whole cluster
+ * depends on that member's vote, so when all log directories fail, only the broker stops (or fails
+ * to start) and ZooKeeper keeps serving. Some failures are temporary, such as too many open files
+ * or a volume that is mounted late, so the broker is restarted with backoff until it succeeds.
  *
- * <p>Started by one thread and then owned by a lane, on which the broker ends and begins; closed by
- * any thread.
+ * <p>Started by one thread and then owned by a lane, which stops and restarts the broker. Any
+ * thread may close it.
  */
 final class BrokerBesideMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerBesideMember.class);
@@ -35,39 +35,44 @@ final class BrokerBesideMember implements AutoCloseable {
   private volatile boolean closing;
   private volatile @Nullable Thread starter;
 
-  /** Starts the broker. */
+  /** Creates and starts a broker. */
   @FunctionalInterface
   interface Start {
     /**
-     * @param onDisksLost to be told, on any thread, that no log directory works any more
+     * Starts a new broker.
+     *
+     * @param onDisksLost called, on any thread, when all log directories are offline
      */
     KafkaBroker start(Runnable onDisksLost) throws Exception;
   }
 
   /**
-   * @param start starts the broker, each time anew
-   * @param firstPauseMs how long after its end the broker begins anew; each time that it cannot the
-   *     next pause is twice as long, up to a minute
-   * @param onFailure told of a bug in here
+   * Creates a supervisor without starting the broker.
+   *
+   * @param start creates a new broker for each attempt
+   * @param firstPauseMs delay before the first restart; it doubles after each failed attempt, up to
+   *     one minute
+   * @param onFailure called if the supervisor's lane fails unexpectedly
    */
   BrokerBesideMember(Start start, long firstPauseMs, BiConsumer<Lane, Throwable> onFailure) {
     this.start = start;
     this.firstPauseMs = firstPauseMs;
     this.pauseMs = firstPauseMs;
-    this.lane = new Lane("broker-keeper", CAPACITY, Clock.SYSTEM, onFailure);
+    this.lane = new Lane("broker-supervisor", CAPACITY, Clock.SYSTEM, onFailure);
   }
 
   /**
-   * Start the broker, or say that its disks have failed.
+   * Starts the broker, or schedules a restart if its log directories have failed.
    *
-   * @throws Exception when it cannot start for another reason, as before any member would
+   * @throws Exception if the broker cannot start for any other reason
    */
   void start() throws Exception {
     try {
       broker = start.start(lostBy(attempt));
     } catch (Exception e) {
-      // Without a cause it is refused: another broker's directory, say, and no failing disk. What
-      // it ends with after the loss of its disks is what that has made of it.
+      // A StorageException without a cause is not a disk failure, for example a directory that
+      // belongs to another broker. Once all log directories are offline, any exception is treated
+      // as a consequence of that.
       if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
         throw e;
       }
@@ -86,7 +91,7 @@ final class BrokerBesideMember implements AutoCloseable {
   private void onDisksLost(int which) {
     if (which == attempt && broker != null && !closing) {
       endBroker();
-      rest("log.dirs: all offline");
+      rest("all directories in log.dirs are offline");
     }
   }
 
@@ -98,13 +103,13 @@ final class BrokerBesideMember implements AutoCloseable {
     }
   }
 
-  /** Before the lane begins, or on it. */
+  /** Schedules the next start attempt. Called on the lane, or before the lane has started. */
   private void rest(String why) {
     failed = true;
     attempt++;
     LOG.error(
-        "broker is down, the ensemble's member in this process serves on reason=[{}] (expected: one"
-            + " of log.dirs that works) nextTryInSeconds={}",
+        "The broker is down, but the ZooKeeper server in this process keeps serving. The broker"
+            + " restarts once a directory in log.dirs is usable reason=[{}] retryInSeconds={}",
         why,
         pauseMs / 1_000);
     lane.schedule(pauseMs, this::again);
@@ -120,7 +125,7 @@ final class BrokerBesideMember implements AutoCloseable {
       broker = start.start(lostBy(attempt));
       failed = false;
       pauseMs = firstPauseMs;
-      LOG.info("broker is back");
+      LOG.info("The broker has restarted");
     } catch (Exception e) {
       if (!closing) {
         rest(String.valueOf(e.getMessage()));
@@ -130,12 +135,12 @@ final class BrokerBesideMember implements AutoCloseable {
     }
   }
 
-  /** Whether the broker is down because its disks have failed. */
+  /** Returns whether the broker is down because its log directories have failed. */
   boolean hasFailed() {
     return failed;
   }
 
-  /** Ends the broker, or its attempt to start. */
+  /** Stops the broker, interrupting a start attempt that is in progress. */
   @Override
   public void close() {
     closing = true;

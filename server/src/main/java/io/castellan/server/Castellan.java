@@ -24,37 +24,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The main program: reads the files, starts a {@link Node}, and waits for the signal that ends it.
+ * The main program. Reads the config files, starts a {@link Node} and waits for a shutdown signal.
  *
- * <p>Exit codes: 2 when the arguments or a file are wrong, 1 when the server cannot start or a part
- * of it has failed, and on SIGTERM the 143 that every JVM gives, which is what init scripts and
- * systemd units of stock servers expect ({@code SuccessExitStatus=143}).
+ * <p>The exit code is 2 for invalid arguments or config, and 1 if the server cannot start or a
+ * component has failed. On SIGTERM it is the JVM's usual 143, which init scripts and systemd units
+ * for Apache's servers expect ({@code SuccessExitStatus=143}).
  */
 public final class Castellan {
   private static final int EXIT_FAILED = 1;
   private static final int EXIT_CONFIG = 2;
 
-  /** How long a start that was interrupted may take to close what it has opened. */
+  /** Time allowed for an interrupted startup to close what it has opened. */
   private static final int UNWIND_SECONDS = 30;
 
   /**
-   * The system property that names a file to write once the server answers, and to remove when it
-   * ends.
+   * System property that names a file to create once the server is ready and to delete on shutdown.
    */
   private static final String READY_FILE = "castellan.readyFile";
 
   private Castellan() {}
 
   /**
-   * Runs {@code run [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…} until a
-   * signal ends it.
+   * Runs {@code run [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…} until the
+   * process receives a shutdown signal.
    */
   public static void main(String[] arguments) {
     List<String> words = List.of(arguments);
     try {
       if (words.isEmpty() || !words.get(0).equals("run")) {
         throw new ConfigException(
-            "castellan: " + (words.isEmpty() ? "no command" : words.get(0)) + " (expected: run)");
+            "castellan: "
+                + (words.isEmpty() ? "no command given" : "unknown command " + words.get(0))
+                + ". The only command is run");
       }
       run(CommandLine.parse(words.subList(1, words.size())));
     } catch (ConfigException e) {
@@ -66,10 +67,11 @@ public final class Castellan {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (StartException e) {
-      LoggerFactory.getLogger(Castellan.class).error("could not start: {}", e.getMessage());
+      LoggerFactory.getLogger(Castellan.class)
+          .error("Castellan failed to start: {}", e.getMessage());
       System.exit(EXIT_FAILED);
     } catch (Exception e) {
-      LoggerFactory.getLogger(Castellan.class).error("could not start", e);
+      LoggerFactory.getLogger(Castellan.class).error("Castellan failed to start", e);
       System.exit(EXIT_FAILED);
     } catch (Error e) {
       endBroken(e);
@@ -77,20 +79,20 @@ public final class Castellan {
   }
 
   /**
-   * Ends a start that the JVM has broken off: a class that is missing, memory that is not there.
-   * What had started by then has threads of its own, which would serve on without the rest. It is
-   * not closed but left as a crash leaves it: nothing that it would still write could be trusted.
+   * Exits after an Error during startup, such as a missing class or an OutOfMemoryError. The
+   * components that already started have their own threads and would otherwise keep serving. They
+   * are not closed, as in a crash, because nothing they might still write can be trusted.
    */
   private static void endBroken(Error error) {
     Throwable cause = error.getCause();
-    // An initializer's error says nothing by itself.
+    // An ExceptionInInitializerError has no message, so report its cause.
     Throwable told = error instanceof ExceptionInInitializerError && cause != null ? cause : error;
     try {
       Logger log = LoggerFactory.getLogger(Castellan.class);
-      log.error("could not start: {}", told.toString());
-      log.debug("could not start", error);
+      log.error("Castellan failed to start: {}", told.toString());
+      log.debug("Stack trace of the startup failure", error);
     } finally {
-      System.exit(EXIT_FAILED); // even if there is no memory for the line
+      System.exit(EXIT_FAILED); // even if logging runs out of memory
     }
   }
 
@@ -103,11 +105,11 @@ public final class Castellan {
         brokerFile == null ? null : BrokerConfig.load(brokerFile, commandLine.overrides());
 
     Logger log = LoggerFactory.getLogger(Castellan.class);
-    log.info("castellan starting version={} java={}", Version.TEXT, Runtime.version());
+    log.info("Starting Castellan version={} java={}", Version.TEXT, Runtime.version());
     if (zooKeeper != null) {
       tell(log, zooFile, zooKeeper.report());
       if (zooKeeper.ensemble() == null && !zooKeeper.servers().isEmpty()) {
-        log.warn("{}: one server line, which runs as a standalone server", zooFile);
+        log.warn("{}: only one server is listed, so ZooKeeper runs in standalone mode", zooFile);
       }
     }
     if (broker != null) {
@@ -122,29 +124,30 @@ public final class Castellan {
           starter.interrupt();
         };
     Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> end(log, interrupt, started), "castellan-end"));
+        .addShutdownHook(new Thread(() -> end(log, interrupt, started), "castellan-shutdown-hook"));
     try {
       started.complete(Optional.of(Node.start(zooKeeper, broker)));
     } catch (Exception e) {
       if (interrupted.get()) {
-        return; // whatever it failed with is what the interruption has made of it
+        return; // the exception was caused by the interrupt
       }
       throw e;
     } finally {
-      started.complete(Optional.empty()); // without effect unless the start has failed
+      started.complete(Optional.empty()); // no effect unless startup failed
     }
     if (interrupted.get()) {
-      return; // the start was over first, and the signal now closes what it has made
+      return; // startup finished first, so the shutdown hook closes the node
     }
     Path ready = readyFile();
     if (ready != null) {
       Files.writeString(ready, Long.toString(ProcessHandle.current().pid()));
     }
-    log.info("castellan answers after {} ms", (System.nanoTime() - startNanos) / 1_000_000);
+    log.info(
+        "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
     awaitEnd(log);
   }
 
-  /** Never returns: the process ends by a signal. */
+  /** Resizes the young generation as needed and blocks until a signal terminates the process. */
   private static void awaitEnd(Logger log) throws InterruptedException {
     CountDownLatch never = new CountDownLatch(1);
     try {
@@ -153,53 +156,60 @@ public final class Castellan {
         boolean unused = never.await(YoungGeneration.INTERVAL_SECONDS, TimeUnit.SECONDS);
       }
     } catch (RuntimeException otherJvm) {
-      log.warn("heap left to the JVM, -Xmn sizes it by hand reason={}", otherJvm.toString());
+      log.warn(
+          "Cannot resize the young generation on this JVM; set its size with -Xmn if needed"
+              + " reason={}",
+          otherJvm.toString());
     }
     never.await();
   }
 
   /**
-   * A signal, or the exit after a failed start. One that comes while the server is still starting
-   * interrupts the start, which closes what it has opened.
+   * The shutdown hook, which runs on a signal or on exit after a failed startup. If startup is
+   * still in progress, it is interrupted and closes what it has opened.
    */
   private static void end(
       Logger log, Runnable interrupt, CompletableFuture<Optional<Node>> started) {
     boolean starting = !started.isDone();
     if (starting) {
-      log.info("castellan ends, while starting");
+      log.info("Castellan is shutting down during startup");
       interrupt.run();
     }
     Node node = outcome(log, started);
     if (node == null) {
       if (starting) {
-        log.info("castellan ended");
+        log.info("Castellan has shut down");
       }
-      return; // the start has failed, or has closed everything by itself
+      return; // startup failed, or has already closed everything
     }
-    log.info("castellan ends");
+    log.info("Castellan is shutting down");
     try {
       Path ready = readyFile();
       if (ready != null) {
         Files.deleteIfExists(ready);
       }
     } catch (IOException e) {
-      log.warn("could not remove the ready file: {}", e.getMessage());
+      log.warn("Failed to delete the ready file: {}", e.getMessage());
     }
     node.close();
-    log.info("castellan ended");
+    log.info("Castellan has shut down");
     if (node.hasFailed()) {
-      Runtime.getRuntime().halt(EXIT_FAILED); // a hook can say so in no other way
+      // the only way for a hook to set the exit code
+      Runtime.getRuntime().halt(EXIT_FAILED);
     }
   }
 
-  /** The node once the start is over, or null when there is none to close. */
+  /** Waits for startup to finish and returns the node, or null if there is none to close. */
   private static @Nullable Node outcome(Logger log, CompletableFuture<Optional<Node>> started) {
     try {
       return started.get(UNWIND_SECONDS, TimeUnit.SECONDS).orElse(null);
     } catch (TimeoutException e) {
-      log.warn("still starting after {} s, ends as if it had crashed", UNWIND_SECONDS);
+      log.warn(
+          "Startup did not abort within {} s; exiting without a clean shutdown", UNWIND_SECONDS);
     } catch (InterruptedException | ExecutionException e) {
-      log.warn("ends as if it had crashed: {}", e.toString());
+      log.warn(
+          "Failed to wait for startup to abort; exiting without a clean shutdown: {}",
+          e.toString());
     }
     return null;
   }

@@ -7,18 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of {@code run}.
+ * The arguments of the {@code run} command.
  *
- * @param zooCfg the file of the ZooKeeper side, or null when that side does not start
- * @param serverProperties the file of the Kafka side, or null when that side does not start
- * @param overrides {@code key=value} pairs above server.properties
+ * @param zooCfg the ZooKeeper config file, or null to run without ZooKeeper
+ * @param serverProperties the broker config file, or null to run without a broker
+ * @param overrides {@code key=value} pairs that override server.properties
  */
 record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<String> overrides) {
 
   /**
-   * Reads {@code [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…}.
+   * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…}.
    *
-   * @throws ConfigException naming the argument that is not understood
+   * @throws ConfigException naming the invalid argument
    */
   static CommandLine parse(List<String> arguments) {
     Path zooCfg = null;
@@ -32,7 +32,9 @@ record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<
       if (equals < 0) {
         if (i + 1 == arguments.size()) {
           throw new ConfigException(
-              option + ": " + (isOption(name) ? "without a value" : "unknown argument"));
+              option
+                  + ": "
+                  + (isOption(name) ? "the option requires a value" : "unknown argument"));
         }
         value = arguments.get(++i);
       }
@@ -45,11 +47,13 @@ record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<
     }
     if (zooCfg == null && serverProperties == null) {
       throw new ConfigException(
-          "nothing to run (expected: --zoo-cfg FILE, --server-properties FILE, or both)");
+          "No config file given. Pass --zoo-cfg FILE, --server-properties FILE, or both");
     }
     if (serverProperties == null && !overrides.isEmpty()) {
       throw new ConfigException(
-          "--override: " + overrides.get(0) + " without --server-properties, which it overrides");
+          "--override: "
+              + overrides.get(0)
+              + " cannot be applied without a broker config. Add --server-properties FILE");
     }
     return new CommandLine(zooCfg, serverProperties, List.copyOf(overrides));
   }

@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running server, and the only place that sees both of its worlds: builds the parts in order,
- * closes them in reverse. Read it as a table of contents of the system.
+ * One running Castellan server, and the only class that depends on both the ZooKeeper and the Kafka
+ * side. Starts the components in order and closes them in reverse order.
  *
- * <p>Started and closed by one thread, which may be two in turn; what it builds has owners of its
- * own.
+ * <p>Not thread-safe: one thread starts it, and the same or another thread closes it later. Each
+ * component has its own owning thread.
  */
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -45,13 +45,16 @@ public final class Node implements AutoCloseable {
   private static final int ZOOKEEPER_EVENT_LOOPS =
       Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 
-  /** How long a broker whose disks have failed waits before it looks at them again. */
+  /** Initial delay before restarting a broker whose log directories have all failed. */
   private static final long BROKER_PAUSE_MS = 5_000;
 
-  /** What a process ends with when its disk fails or an invariant breaks, as a stock server's. */
+  /** Exit code after a disk failure or a broken invariant, as in Apache's servers. */
   private static final int EXIT_FAILED = 1;
 
-  /** What stands for this machine; another name of its own is taken for another's. */
+  /**
+   * Host names treated as this machine. Any other name counts as remote, even if it resolves
+   * locally.
+   */
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -61,13 +64,13 @@ public final class Node implements AutoCloseable {
   private Node() {}
 
   /**
-   * Starts the sides that have a configuration, and returns when both answer.
+   * Starts the servers that have a config, and returns when they are ready to serve.
    *
-   * @param zooKeeper the ZooKeeper side, or null to leave it out
-   * @param broker the Kafka side, or null to leave it out
-   * @throws StartException when a part cannot start for a reason that lies outside of the server;
-   *     what had started is closed again
-   * @throws Exception when it cannot for any other reason
+   * @param zooKeeper the ZooKeeper config, or null to run without ZooKeeper
+   * @param broker the broker config, or null to run without a broker
+   * @throws StartException if the environment prevents a component from starting; components that
+   *     had started are closed
+   * @throws Exception if startup fails for any other reason
    */
   public static Node start(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
       throws Exception {
@@ -90,7 +93,10 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Where the temporary directory is unusable, the data directories are likely to be writable. */
+  /**
+   * Registers the data directories as fallbacks for extracting native libraries, because they are
+   * probably writable when the temporary directory is not.
+   */
   private static void prepareNativeLibraries(
       @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
     List<Path> fallbacks = new ArrayList<>();
@@ -116,10 +122,10 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** ZooKeeper: disk, tree, sessions, and last the listener. */
+  /** Starts ZooKeeper: storage, data tree, sessions and finally the client listener. */
   private void startZooKeeper(ZooCfg config) throws Exception {
     LOG.info(
-        "zookeeper starting dataDir={} clientPort={}",
+        "Starting ZooKeeper dataDir={} clientPort={}",
         config.disk().dataDir(),
         config.listener().port());
     Transport transport = opened(Transport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
@@ -128,14 +134,15 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Kafka: logs, the session in ZooKeeper, the controller, and last the listeners.
+   * Starts the broker: logs, ZooKeeper session, controller and finally the listeners.
    *
-   * @param besideMember whether others need the ensemble's member that runs here, too: the broker
-   *     then waits for those of them that are still to come, and ends alone when its disks fail
+   * @param besideMember whether this process also runs an ensemble member that other nodes depend
+   *     on. If so, the broker waits indefinitely for a quorum, and a failure of all log directories
+   *     stops only the broker
    */
   private void startBroker(BrokerConfig config, boolean besideMember) throws Exception {
     LOG.info(
-        "broker starting logDirs={} listeners={}",
+        "Starting the broker logDirs={} listeners={}",
         config.logs().dirs(),
         config.listeners().listeners());
     Compression.setLibraryLoader(Node::loadLibrary);
@@ -161,8 +168,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * The broker's way to ZooKeeper: without a socket when it is told to use the server of this very
-   * process, else over TCP; the client is the same.
+   * Returns how the broker connects to ZooKeeper: in process if zookeeper.connect names only the
+   * server in this process, otherwise over TCP. The same client is used for both.
    */
   private ZkServers way(Transport transport, ZooKeeperConnect connect) {
     List<HostPort> servers = connect.servers();
@@ -185,25 +192,22 @@ public final class Node implements AutoCloseable {
         && (address.isAnyLocalAddress() || address.isLoopbackAddress());
   }
 
-  /** Whether a part has ended because its disks have failed, and the others serve on without it. */
+  /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */
   boolean hasFailed() {
     return besideMember != null && besideMember.hasFailed();
   }
 
-  /**
-   * Closes every part that was started, the last one first; a failing one does not keep the others
-   * open.
-   */
+  /** Closes all started components in reverse order, continuing if one of them fails to close. */
   @Override
   public void close() {
-    // A start that is interrupted is closed as completely as one that fails otherwise.
+    // Clear the interrupt flag so that an interrupted startup is still closed completely.
     boolean interrupted = Thread.interrupted();
     while (!parts.isEmpty()) {
       AutoCloseable part = parts.pop();
       try {
         part.close();
       } catch (Exception e) {
-        LOG.error("could not close {}", part.getClass().getSimpleName(), e);
+        LOG.error("Failed to close {}", part.getClass().getSimpleName(), e);
       }
     }
     if (interrupted) {
@@ -217,20 +221,22 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * A lane has failed. Whatever it has not acknowledged it never will; the process ends at once,
-   * without closing anything, because nothing that it would still write could be trusted.
+   * Halts the process after a lane has failed. Nothing is closed, because anything the lane might
+   * still write cannot be trusted; its unacknowledged requests are never acknowledged.
    */
   private static void onFailure(Lane lane, Throwable cause) {
     try {
-      LOG.error("castellan ends, lane {} failed: {}", lane.name(), cause.toString());
+      LOG.error("Castellan is halting because lane {} failed: {}", lane.name(), cause.toString());
     } finally {
       Runtime.getRuntime().halt(EXIT_FAILED);
     }
   }
 
-  /** As in stock, a broker without any log directory left ends. */
+  /** Halts the process when all log directories are offline, as Apache Kafka does. */
   private static void onDisksLost() {
-    LOG.error("castellan ends, log.dirs: all offline (expected: one that works)");
+    LOG.error(
+        "Castellan is halting because all directories in log.dirs are offline. Fix the disk errors"
+            + " logged above and restart");
     Runtime.getRuntime().halt(EXIT_FAILED);
   }
 }

@@ -1,8 +1,8 @@
 package io.castellan.server;
 
 /**
- * A server cannot start for a reason that lies outside of it: a port, a directory, a cluster. Its
- * message is the one line that an operator needs.
+ * Thrown when the environment prevents startup, for example a port in use, an unusable directory or
+ * an unreachable cluster. The message is a single line meant for the operator.
  */
 public final class StartException extends Exception {
   private static final long serialVersionUID = 1L;

@@ -13,32 +13,31 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enlarges the serial collector's young generation once the server is busy. Owned by the main
- * thread, which has nothing else to do by then.
+ * thread, which is idle after startup.
  *
- * <p>That collector sizes the heap by what stays alive, and takes no notice of how often it runs. A
- * broker keeps little alive, so its eden stays at 7 MB: 2,000 records a second fill that every 0.7
- * s, and each collection stops all threads for 0.8 ms, however little it finds. A large eden from
- * the start would be resident in every idle server too.
+ * <p>The serial collector sizes the heap by live data and ignores how often it runs. A broker has
+ * little live data, so eden stays small and even a modest load causes frequent stop-the-world
+ * pauses. A large eden from the start would be resident in idle servers too.
  *
- * <p>The young generation is resized only after a full collection, to half of the old one, which is
- * resized by {@code MinHeapFreeRatio}. So that flag is raised for the time of one such collection.
- * What the old generation gains by it is not resident until it is used.
+ * <p>The young generation is resized only after a full collection, to half the size of the old
+ * generation, which in turn is sized by {@code MinHeapFreeRatio}. That flag is therefore raised for
+ * one full collection. The added old generation space is not resident until it is used.
  */
 final class YoungGeneration {
-  /** How long to wait between two calls of {@link #adjust}. */
+  /** Interval between calls of {@link #adjust}. */
   static final int INTERVAL_SECONDS = 10;
 
   private static final Logger log = LoggerFactory.getLogger(YoungGeneration.class);
 
-  /** So many collections in an interval are too many. */
+  /** Number of young collections per interval at which the server counts as busy. */
   private static final int BUSY_COLLECTIONS = 5;
 
-  /** Makes an eden of 38 MB. */
+  /** Old generation size that results in an eden of about 38 MB. */
   private static final long OLD_BYTES = 96 << 20;
 
   /**
-   * One may fall short: garbage in the old generation counts as alive, and the JVM drops a
-   * collection that is asked for while native code holds an array.
+   * An attempt can fail: garbage in the old generation counts as live, and the JVM skips a
+   * requested collection while native code holds an array.
    */
   private static final int ATTEMPTS = 3;
 
@@ -46,7 +45,7 @@ final class YoungGeneration {
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
-  /** Whoever sets one of these has sized the heap himself. */
+  /** If the operator sets any of these flags, the heap is not resized. */
   private static final List<String> SIZES =
       List.of("NewSize", "MaxNewSize", "NewRatio", MIN_FREE, MAX_FREE);
 
@@ -62,7 +61,7 @@ final class YoungGeneration {
     this.collections = collector.getCollectionCount();
   }
 
-  /** That of this process; null under any other collector. */
+  /** Returns a sizer for this JVM, or null if it does not use the serial collector. */
   static @Nullable YoungGeneration ofSerialCollector() {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
         .filter(collector -> collector.getName().equals("Copy"))
@@ -72,15 +71,16 @@ final class YoungGeneration {
   }
 
   /**
-   * Enlarges it if it is small and has been collected too often since the call before. That may be
-   * needed again: the JVM's own full collections take the room back step by step.
+   * Enlarges the young generation if it is small and was collected too often since the last call.
+   * This may be needed repeatedly, because the JVM's own full collections gradually shrink it
+   * again.
    *
-   * @return false if it cannot be done, and no more calls are needed
+   * @return false if resizing is not possible and no more calls are needed
    */
   boolean adjust() {
     long before = collections;
     collections = collector.getCollectionCount();
-    // A heap that has grown by itself has eden enough, and a full collection of it takes long.
+    // A heap that has grown by itself has a large enough eden, and a full collection would be slow.
     if (collections - before < BUSY_COLLECTIONS || isLarge()) {
       return true;
     }
@@ -104,7 +104,7 @@ final class YoungGeneration {
     long freePercent = 100 - Math.max(1, 100 * aliveAtMost / OLD_BYTES);
     String usualMin = flags.getVMOption(MIN_FREE).getValue();
     String usualMax = flags.getVMOption(MAX_FREE).getValue();
-    flags.setVMOption(MAX_FREE, "100"); // the JVM refuses a minimum above the maximum
+    flags.setVMOption(MAX_FREE, "100"); // the JVM rejects a minimum above the maximum
     flags.setVMOption(MIN_FREE, Long.toString(freePercent));
     long edenBefore = edenBytes();
     long begunNanos = System.nanoTime();
@@ -113,11 +113,14 @@ final class YoungGeneration {
     flags.setVMOption(MIN_FREE, usualMin);
     flags.setVMOption(MAX_FREE, usualMax);
     if (edenBytes() > edenBefore) {
-      log.info("heap sized for load edenMiB={} pauseMs={}", edenBytes() >> 20, pauseMs);
+      log.info(
+          "Enlarged the young generation to reduce GC frequency edenMiB={} pauseMs={}",
+          edenBytes() >> 20,
+          pauseMs);
     }
   }
 
-  /** How much is allocated between two collections. */
+  /** Returns the committed size of eden. */
   static long edenBytes() {
     return usage("Eden Space").getCommitted();
   }

@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Where a broker reads its ACLs, and what it logs about its decisions. */
-@SuppressWarnings("try") // a node serves while it is open
+/** Tests where a broker reads its ACLs from and which authorization decisions it logs. */
+@SuppressWarnings("try") // the node only needs to stay open
 @Timeout(90)
 class AuthorizerTest {
   private static final String ONLY_ALICE = acl("User:alice", "All");
@@ -73,7 +73,7 @@ class AuthorizerTest {
   }
 
   @Test
-  void readsFollowsAndWritesAclsInTheAuthorizersOwnZooKeeper() throws Exception {
+  void readsWatchesAndWritesAclsInSeparateAuthorizerZooKeeper() throws Exception {
     int otherPort = Ports.free();
     ZooKeeper other = zooKeeper(otherPort);
     create(other, "/acls/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
@@ -163,7 +163,7 @@ class AuthorizerTest {
               Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(set)))
           .all()
           .get();
-      // The line that lists the broker's own keys ends each update.
+      // Each update ends with the line that lists the per-broker keys.
       for (String line = next(lines); !line.contains("own=["); line = next(lines)) {
         warnings.add(line);
       }
@@ -232,8 +232,8 @@ class AuthorizerTest {
 
   private static String acl(String principal, String operation) {
     return """
-        {"version":1,"acls":[{"principal":"%s","permissionType":"Allow","host":"*","operation":"%s"}]}
-        """
+    {"version":1,"acls":[{"principal":"%s","permissionType":"Allow","host":"*","operation":"%s"}]}
+    """
         .formatted(principal, operation);
   }
 

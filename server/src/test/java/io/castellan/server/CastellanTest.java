@@ -17,22 +17,24 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The main program, in a process of its own. */
+/** Runs the main program in a separate process. */
 class CastellanTest {
   private static final int LIMIT_SECONDS = 60;
 
   @TempDir Path directory;
 
-  /** ZooKeeper serves by the time that the broker misses a class, and must not stay alone. */
+  /**
+   * ZooKeeper is already serving when the broker fails to load a class, and must not keep running.
+   */
   @Test
-  void anErrorWhileStartingEndsTheWholeProcessWithOneLine() throws Exception {
+  void errorDuringStartupExitsProcessWithOneErrorLine() throws Exception {
     int port = Ports.free();
     Path output = directory.resolve("output");
     Process castellan = start(port, "", classPathWithout(Compression.class), output);
     try {
       assertTrue(
           castellan.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS),
-          () -> "still runs, broker or not: " + lines(output));
+          () -> "the process is still running: " + lines(output));
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
       List<String> complaints =
           lines(output).stream().filter(line -> !line.matches(".* (INFO|WARN) .*")).toList();
@@ -41,7 +43,7 @@ class CastellanTest {
           complaints
               .get(0)
               .endsWith(
-                  "could not start: java.lang.NoClassDefFoundError: "
+                  "Castellan failed to start: java.lang.NoClassDefFoundError: "
                       + Compression.class.getName().replace('.', '/')),
           complaints::toString);
     } finally {
@@ -49,9 +51,9 @@ class CastellanTest {
     }
   }
 
-  /** Half way through an upgrade, the log of each machine tells what runs there. */
+  /** During a rolling upgrade, each node's log must show which version it runs. */
   @Test
-  void theLogBeginsWithTheVersionInTheFileAndOnTheConsole() throws Exception {
+  void logsVersionFirstToFileAndConsole() throws Exception {
     Path file = directory.resolve("castellan.log");
 
     List<String> console =
@@ -61,22 +63,23 @@ class CastellanTest {
             "-Dcastellan.log.console=true");
 
     assertTrue(
-        console.get(0).contains("castellan starting version=1.0-abcdef "), console::toString);
+        console.get(0).contains("Starting Castellan version=1.0-abcdef "), console::toString);
     assertEquals(console, lines(file));
   }
 
   @Test
-  void aLogFileThatCannotBeWrittenGoesToTheConsole() throws Exception {
+  void logsToConsoleWhenLogFileIsNotWritable() throws Exception {
     Path notADirectory = Files.writeString(directory.resolve("file"), "");
 
     List<String> console =
         consoleOfAFailedStart("-Dcastellan.log.file=" + notADirectory.resolve("castellan.log"));
 
     assertTrue(
-        console.stream().anyMatch(line -> line.contains("could not start: ")), console::toString);
+        console.stream().anyMatch(line -> line.contains("Castellan failed to start: ")),
+        console::toString);
   }
 
-  /** Starts a server that cannot make the directory for its data. */
+  /** Starts a server that cannot create its data directory, and returns its console output. */
   private List<String> consoleOfAFailedStart(String... options) throws Exception {
     Files.writeString(directory.resolve("version-2"), "");
     Path zooCfg =
@@ -104,9 +107,11 @@ class CastellanTest {
     }
   }
 
-  /** Brokers elsewhere need the member's vote, and the unit has to show that something is wrong. */
+  /**
+   * Other brokers need this member's vote, and the exit code must tell systemd about the failure.
+   */
   @Test
-  void aMemberServesOnWithoutItsBrokerAndEndsAsFailed() throws Exception {
+  void ensembleMemberKeepsServingWithoutBrokerAndExitsWithFailure() throws Exception {
     int port = Ports.free();
     Files.createDirectory(directory.resolve("zookeeper"));
     Files.writeString(directory.resolve("zookeeper/myid"), "1");
@@ -118,7 +123,7 @@ class CastellanTest {
     Process castellan = start(port, ensemble, System.getProperty("java.class.path"), output);
     try {
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-      while (!lines(output).toString().contains("castellan answers")) {
+      while (!lines(output).toString().contains("Castellan is ready")) {
         assertTrue(castellan.isAlive(), () -> lines(output).toString());
         assertTrue(System.nanoTime() < deadline, () -> lines(output).toString());
         castellan.waitFor(50, TimeUnit.MILLISECONDS);
@@ -128,14 +133,14 @@ class CastellanTest {
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
       assertTrue(
           lines(output).stream()
-              .anyMatch(line -> line.contains("ERROR") && line.contains("serves on")),
+              .anyMatch(line -> line.contains("ERROR") && line.contains("keeps serving")),
           () -> lines(output).toString());
     } finally {
       castellan.destroyForcibly().waitFor();
     }
   }
 
-  /** Both sides. */
+  /** Starts a process that runs both ZooKeeper and a broker. */
   private Process start(int port, String ensemble, String classPath, Path output)
       throws IOException {
     Path zooCfg = directory.resolve("zoo.cfg");
@@ -164,7 +169,7 @@ class CastellanTest {
         .start();
   }
 
-  /** Ours, without the directory or archive that a class comes from. */
+  /** Returns this JVM's class path without the directory or jar that contains the given class. */
   private static String classPathWithout(Class<?> type) throws Exception {
     Path left = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))

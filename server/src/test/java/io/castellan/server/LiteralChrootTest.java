@@ -13,14 +13,16 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker stays in its cluster when a comment has become part of the chroot. */
+/**
+ * Checks that a broker stays in its cluster when a trailing comment has become part of the chroot.
+ */
 class LiteralChrootTest {
   private final int port = Ports.free();
 
   @TempDir Path dir;
 
   @Test
-  void aCommentIsPartOfTheChrootOnlyWhereTheClusterAlreadyLivesThere() throws Exception {
+  void treatsCommentAsChrootOnlyIfClusterAlreadyExistsThere() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.resolve("zk").toString(),
@@ -35,7 +37,8 @@ class LiteralChrootTest {
       assertEquals(literal, clusterId("b", "/kafka # our zk"), "an existing broker");
       assertEquals(literal, clusterId("c", "/kafka # our zk"), "a new broker of that cluster");
       assertEquals(intended, clusterId("a", "/kafka # our zk"), "a broker of the other cluster");
-      assertEquals(intended, clusterId("d", "/kafka\t# 数据"), "the literal chroot is no valid path");
+      assertEquals(
+          intended, clusterId("d", "/kafka\t# 数据"), "the literal chroot is not a valid path");
     } finally {
       zooKeeper.close();
     }

@@ -29,12 +29,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@SuppressWarnings("try") // a node serves for as long as it is open, and is not asked itself
+@SuppressWarnings("try") // the node only needs to stay open
 class NodeTest {
   @TempDir Path directory;
 
   @Test
-  void aBrokerReachesTheZooKeeperOfItsOwnProcessWithoutASocket() throws Exception {
+  void brokerConnectsToLocalZooKeeperInProcess() throws Exception {
     int port = Ports.free();
     for (int start = 0; start < 2; start++) {
       try (Node node = Node.start(zooKeeper(port), broker("localhost:" + port, "logs"))) {
@@ -45,7 +45,7 @@ class NodeTest {
   }
 
   @Test
-  void aBrokerReachesAnyOtherNameOverTcp() throws Exception {
+  void brokerConnectsToOtherHostNamesOverTcp() throws Exception {
     int port = Ports.free();
     try (Node node = Node.start(zooKeeper(port), broker("127.0.0.2:" + port, "logs"))) {
       String connections = word(port, "cons");
@@ -55,7 +55,7 @@ class NodeTest {
   }
 
   @Test
-  void whatKeepsItFromStartingIsOneLineAndNothingStaysOpen() throws Exception {
+  void startupFailureHasOneLineMessageAndReleasesResources() throws Exception {
     int port = Ports.free();
     BrokerConfig config = broker("localhost:" + port, "logs");
     try (Node node = Node.start(zooKeeper(port), config)) {
@@ -76,9 +76,9 @@ class NodeTest {
     }
   }
 
-  /** Whoever ended would take a member from the ensemble, and the others would wait for it. */
+  /** If the process exited, the ensemble would lose a member that the others need for a quorum. */
   @Test
-  void aBrokerWaitsForTheOthersOfTheEnsembleThatItsProcessBelongsTo() throws Exception {
+  void brokerWaitsForQuorumOfColocatedEnsemble() throws Exception {
     int[] ports = IntStream.range(0, 6).map(i -> Ports.free()).toArray();
     Map<String, String> connect =
         Map.of(
@@ -108,9 +108,11 @@ class NodeTest {
     }
   }
 
-  /** The brokers of all machines need its vote; its own broker is back once the disks are. */
+  /**
+   * All brokers need this member's vote. Its own broker restarts once the disks are usable again.
+   */
   @Test
-  void aMemberOfAnEnsembleServesOnWhenTheDisksOfItsBrokerFail() throws Exception {
+  void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
     int port = Ports.free();
     int kafkaPort = Ports.free();
     Map<String, String> lines = new HashMap<>(brokerLines("localhost:" + port, "logs"));
@@ -123,9 +125,10 @@ class NodeTest {
       assertFalse(node.hasFailed());
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");
-      admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))); // or nobody would notice
+      // triggers the disk failure
+      admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)));
       awaitRefused(kafkaPort);
-      admin.close(Duration.ZERO); // nobody will answer it
+      admin.close(Duration.ZERO); // the request will never get a response
       assertTrue(node.hasFailed());
       assertTrue(word(port, "srvr").contains("Mode: leader"));
 
@@ -152,7 +155,8 @@ class NodeTest {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (true) {
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-        assertTrue(System.nanoTime() < deadline, () -> "still connects: " + socket);
+        assertTrue(
+            System.nanoTime() < deadline, () -> "the port still accepts connections: " + socket);
       } catch (ConnectException refused) {
         return;
       }
@@ -171,7 +175,7 @@ class NodeTest {
     }
   }
 
-  /** An ensemble of one; the port for clients comes first. */
+  /** Returns the config of a one-member ensemble. The first port is the client port. */
   private ZooCfg onlyMember(int[] ports) throws IOException {
     Path data = Files.createDirectories(directory.resolve("member"));
     Files.writeString(data.resolve("myid"), "1");
@@ -194,7 +198,10 @@ class NodeTest {
         Map.of());
   }
 
-  /** One of two; their client ports come first. */
+  /**
+   * Returns the config of one member of a two-member ensemble. The first two ports are the client
+   * ports.
+   */
   private ZooCfg member(int id, int[] ports) throws IOException {
     Path data = Files.createDirectory(directory.resolve("member-" + id));
     Files.writeString(data.resolve("myid"), "" + id);

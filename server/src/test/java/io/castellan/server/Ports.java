@@ -9,11 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Free ports of 127.0.0.1, each handed out once, for servers that have to know theirs beforehand.
+ * Allocates free loopback ports, each only once, for servers that must know their port before they
+ * start.
  *
- * <p>They are drawn from below the range that Linux gives to outgoing connections (from 32768 on),
- * so that no client takes one before its server binds it, or while that is down. Tests run in two
- * processes side by side, each with a range of its own.
+ * <p>The ports lie below Linux's ephemeral range (32768 and up), so no outgoing connection can take
+ * one before its server binds it or while the server is down. Each of the two parallel test JVMs
+ * has its own range.
  */
 public final class Ports {
   private static final int RANGE = 10_000;
@@ -22,7 +23,7 @@ public final class Ports {
 
   private Ports() {}
 
-  /** A port on which nothing listens. */
+  /** Returns a port that is not in use. */
   public static int free() {
     for (int attempt = 0; attempt < 1_000; attempt++) {
       int port = ThreadLocalRandom.current().nextInt(FIRST, FIRST + RANGE);
@@ -30,7 +31,7 @@ public final class Ports {
         return port;
       }
     }
-    throw new IllegalStateException("no free port from " + FIRST + " on");
+    throw new IllegalStateException("No free port found in the range starting at " + FIRST);
   }
 
   private static boolean isFree(int port) {

@@ -9,34 +9,34 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Each case has a JVM of its own, since it is about that JVM's heap. */
+/** Runs each case in its own JVM, because the sizer changes that JVM's heap. */
 @Timeout(60)
 class YoungGenerationTest {
   private static final String SERIAL = "-XX:+UseSerialGC";
 
   @Test
-  void growsWhenItIsCollectedOften() throws Exception {
+  void growsEdenWhenCollectionsAreFrequent() throws Exception {
     assertEquals("watching sized", outcome(0, 100, SERIAL));
   }
 
   @Test
-  void staysSmallInAQuietServer() throws Exception {
+  void keepsEdenSmallWhenIdle() throws Exception {
     assertEquals("watching same", outcome(0, 10, SERIAL));
   }
 
   @Test
-  void aHeapThatHasGrownByItselfIsLeftAlone() throws Exception {
+  void doesNotResizeHeapThatIsAlreadyLarge() throws Exception {
     assertEquals("watching same", outcome(80, 600, SERIAL));
   }
 
   @Test
-  void whatTheOperatorHasChosenIsLeftAlone() throws Exception {
+  void doesNotOverrideOperatorGcFlags() throws Exception {
     assertEquals("ended same", outcome(0, 100, SERIAL, "-XX:MinHeapFreeRatio=30"));
     assertEquals("other collector", outcome(0, 100, "-XX:+UseG1GC"));
   }
 
   @Test
-  void isGivenUpWhereItHasNoEffect() throws Exception {
+  void givesUpWhenExplicitGcIsDisabled() throws Exception {
     assertEquals("ended same", outcome(0, 100, SERIAL, "-XX:+DisableExplicitGC"));
   }
 
@@ -56,7 +56,10 @@ class YoungGenerationTest {
     }
   }
 
-  /** Keeps so many MiB alive, throws so many away in each interval, and tells of its eden. */
+  /**
+   * Retains the given MiB, allocates the given MiB of garbage per interval, and prints how eden
+   * changed.
+   */
   static final class Load {
     private static final List<byte[]> KEPT = new ArrayList<>();
 

@@ -13,9 +13,10 @@ import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 
 /**
- * DIGEST-MD5 (RFC 2831) over users and passwords that the server knows. Immutable; for any thread.
+ * The server side of SASL DIGEST-MD5 (RFC 2831), with a fixed set of users and passwords. Immutable
+ * and thread-safe.
  *
- * <p>The mechanism is obsolete (RFC 6331) and is what ZooKeeper's clients speak.
+ * <p>The mechanism is obsolete (RFC 6331), but ZooKeeper clients use it.
  */
 public final class DigestMd5 implements SaslMechanism {
   private static final String NAME = "DIGEST-MD5";
@@ -26,10 +27,12 @@ public final class DigestMd5 implements SaslMechanism {
   private final UnaryOperator<String> naming;
 
   /**
-   * @param protocol the service name that both sides hash
-   * @param serverName the server name that both sides hash
-   * @param users passwords by user
-   * @param naming makes the name that a proved user goes by
+   * Creates the mechanism.
+   *
+   * @param protocol the service name that both sides include in the digest
+   * @param serverName the server name that both sides include in the digest
+   * @param users passwords by user name
+   * @param naming maps an authenticated user name to its authorization id
    */
   public DigestMd5(
       String protocol, String serverName, Map<String, String> users, UnaryOperator<String> naming) {
@@ -49,12 +52,12 @@ public final class DigestMd5 implements SaslMechanism {
     SaslServer server =
         Sasl.createSaslServer(NAME, protocol, serverName, null, new Answers(users, naming));
     if (server == null) {
-      throw new SaslException("this JVM has no " + NAME);
+      throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
     return new JdkSaslExchange(server);
   }
 
-  /** What the mechanism asks for, during one exchange. */
+  /** Handles the JDK mechanism's callbacks for one exchange. */
   private static final class Answers implements CallbackHandler {
     private final Map<String, String> users;
     private final UnaryOperator<String> naming;

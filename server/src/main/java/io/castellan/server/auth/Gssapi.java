@@ -11,14 +11,13 @@ import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * GSSAPI (RFC 4752) with the server's key from a keytab, through the JDK. Immutable; for any
- * thread.
+ * The server side of SASL GSSAPI (RFC 4752), using the JDK and a keytab. Immutable and thread-safe.
  *
- * <p>The login is made once: an acceptor needs its key, which the JDK reads from the keytab as it
- * changes, and no ticket that would have to be renewed.
+ * <p>It logs in only once. An acceptor needs no ticket that would have to be renewed, only its key,
+ * which the JDK re-reads when the keytab changes.
  */
 public final class Gssapi implements SaslMechanism {
-  /** The JDK's login module for Kerberos. */
+  /** The JDK's Kerberos login module. */
   public static final String LOGIN_MODULE = "com.sun.security.auth.module.Krb5LoginModule";
 
   private static final String NAME = "GSSAPI";
@@ -40,20 +39,20 @@ public final class Gssapi implements SaslMechanism {
   }
 
   /**
-   * Log in as a section of the JAAS file says.
+   * Logs in with the given JAAS section.
    *
-   * @param naming makes the name that a proved principal goes by, or throws an {@link
-   *     IllegalArgumentException} that says why it is not let in
-   * @throws IOException when the login fails, or yields no principal
+   * @param naming maps an authenticated principal to its authorization id, or throws an {@link
+   *     IllegalArgumentException} with the reason for rejecting it
+   * @throws IOException if the login fails or yields no principal
    */
   public static Gssapi login(JaasSection section, UnaryOperator<String> naming) throws IOException {
     return login(section, naming, principal -> true);
   }
 
   /**
-   * The same, for some only.
+   * Logs in with the given JAAS section, and accepts only certain clients.
    *
-   * @param allowed whether who has proved to be a principal is let in
+   * @param allowed tests whether an authenticated principal is accepted
    */
   public static Gssapi login(
       JaasSection section, UnaryOperator<String> naming, Predicate<String> allowed)
@@ -62,7 +61,8 @@ public final class Gssapi implements SaslMechanism {
     try {
       return new Gssapi(subject, KerberosName.parse(subject.principal()), naming, allowed);
     } catch (IllegalArgumentException e) {
-      throw new IOException("section " + section.name() + ": " + e.getMessage(), e);
+      throw new IOException(
+          "Kerberos login failed for JAAS section " + section.name() + ": " + e.getMessage(), e);
     }
   }
 
@@ -71,7 +71,7 @@ public final class Gssapi implements SaslMechanism {
     return NAME;
   }
 
-  /** Who the server is. */
+  /** Returns the server's Kerberos principal. */
   public KerberosName principal() {
     return principal;
   }
@@ -84,7 +84,7 @@ public final class Gssapi implements SaslMechanism {
                 Sasl.createSaslServer(
                     NAME, principal.service(), principal.host(), null, this::answer));
     if (server == null) {
-      throw new SaslException("this JVM has no " + NAME);
+      throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
     return new Exchange(new JdkSaslExchange(server));
   }
@@ -98,7 +98,7 @@ public final class Gssapi implements SaslMechanism {
     }
   }
 
-  /** The same, with the server's key at hand. */
+  /** Runs an exchange as the server's Kerberos subject, which holds its key. */
   private final class Exchange implements SaslExchange {
     private final SaslExchange exchange;
 

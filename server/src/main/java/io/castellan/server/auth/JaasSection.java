@@ -21,26 +21,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One section of a JAAS file: the modules by which a server gets its keys or its users.
+ * One section (login context) of a JAAS file, which provides a server's keys or users.
  *
- * @param name the section's name
- * @param modules in the order of the file
- * @param configuration the whole file, as JAAS itself wants it
+ * @param name the section name
+ * @param modules the login modules, in file order
+ * @param configuration the whole file, in the form that JAAS requires
  */
 public record JaasSection(String name, List<Module> modules, Configuration configuration) {
   private static final Logger log = LoggerFactory.getLogger(JaasSection.class);
 
-  /** The warnings already logged: a file is read once for each listener and mechanism. */
+  /**
+   * Warnings already logged. The file is read once per listener and mechanism, but each warning is
+   * logged once.
+   */
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   /**
-   * One module of a section.
+   * One login module of a section.
    *
-   * @param className the class that the file names, which need not exist here
-   * @param options its options, with passwords among them
+   * @param className the module's class name, which need not be on the class path
+   * @param options the module's options, which may include passwords
    */
   public record Module(String className, Map<String, String> options) {
-    /** The names of the options, without their values. */
+    /** Omits the option values, which may be passwords. */
     @Override
     public String toString() {
       return className + options.keySet();
@@ -48,12 +51,12 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   }
 
   /**
-   * Reads a section.
+   * Reads a section from a JAAS file.
    *
-   * @param file the path or URL that {@code java.security.auth.login.config} gives, or null for
-   *     where else the JVM looks
-   * @return null when there is no such section, or no file and none was named
-   * @throws IOException naming the file, when it cannot be read or understood
+   * @param file the path or URL from {@code java.security.auth.login.config}, or null to use the
+   *     JVM's default locations
+   * @return null if the section does not exist, or if no file was named and none was found
+   * @throws IOException naming the file, if it cannot be read or parsed
    */
   public static @Nullable JaasSection read(@Nullable String file, String name) throws IOException {
     Configuration configuration = configuration(file);
@@ -67,10 +70,10 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   }
 
   /**
-   * Reads the inside of a section.
+   * Parses the body of a section, as given in {@code sasl.jaas.config}.
    *
-   * @param name what to call it
-   * @throws IllegalArgumentException in words that tell nothing secret
+   * @param name the name to give the section
+   * @throws IllegalArgumentException if the text is malformed; the message contains no secrets
    */
   public static JaasSection parse(String name, String text) {
     JaasText parser = JaasText.ofSection(text);
@@ -96,7 +99,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
         return null;
       }
     }
-    // "==file" asks the JVM to forget its other files; here it is the only one anyway.
+    // "==file" tells the JVM to ignore its other JAAS files. Only this file is read here anyway.
     String text = file.startsWith("=") ? file.substring(1) : file;
     try {
       URI uri = Files.exists(Path.of(text)) ? Path.of(text).toUri() : uriOf(text);
@@ -110,7 +113,12 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     } catch (NoSuchAlgorithmException | RuntimeException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(
-          "java.security.auth.login.config: " + text + " (" + cause.getMessage() + ")", e);
+          "java.security.auth.login.config: cannot load the JAAS file "
+              + text
+              + " ("
+              + cause.getMessage()
+              + ")",
+          e);
     }
   }
 
@@ -121,7 +129,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return URI.create(text);
   }
 
-  /** Parses a file that the JDK would misread or reject; null for one that is left to the JDK. */
+  /** Parses a file that the JDK would misread or reject. Returns null if the JDK can read it. */
   private static @Nullable Configuration extended(URI uri) {
     Path file = Path.of(uri.isOpaque() ? uri.getSchemeSpecificPart() : uri.getPath());
     if (!Files.isRegularFile(file)) {
@@ -165,7 +173,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return new Module(entry.getLoginModuleName(), Map.copyOf(options));
   }
 
-  /** The users of the modules' options {@code user_NAME="password"}. */
+  /** Returns the passwords by user name, from the options {@code user_NAME="password"}. */
   public Map<String, String> users() {
     Map<String, String> users = new TreeMap<>();
     for (Module module : modules) {
@@ -181,7 +189,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return users;
   }
 
-  /** An option of the first module that has it; null for none. */
+  /** Returns an option's value from the first module that sets it, or null. */
   public @Nullable String option(String name) {
     for (Module module : modules) {
       String value = module.options().get(name);
@@ -192,12 +200,12 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return null;
   }
 
-  /** Whether a module of this class is in the section. */
+  /** Returns whether the section has a login module of this class. */
   public boolean has(String className) {
     return modules.stream().anyMatch(module -> module.className().equals(className));
   }
 
-  /** The modules by name; their options may be secret. */
+  /** Omits the option values, which may be passwords. */
   @Override
   public String toString() {
     return name + modules;

@@ -24,24 +24,24 @@ import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses JAAS text: a whole file, or the inside of one section as {@code sasl.jaas.config} has it
+ * Parses JAAS text: either a whole file, or the body of one section as in {@code sasl.jaas.config}
  * ({@code some.LoginModule required name="value";}).
  *
- * <p>Between the tokens it also accepts {@code #} comments, no-break spaces and a full-width {@code
- * =} or {@code ;}, and records each as an extension. The value of an option is never altered. Error
- * messages never contain one.
+ * <p>Between tokens it also accepts {@code #} comments, no-break spaces and a full-width {@code =}
+ * or {@code ;}, and records each as a syntax extension. Option values are never altered and never
+ * appear in error messages.
  */
 final class JaasText {
   private static final Pattern PROPERTY = Pattern.compile("\\$\\{([^{}]*)}");
   private static final Set<String> PATH_OPTIONS = Set.of("keyTab", "ticketCache");
 
-  /** A no-break space in UTF-8, as it arrives from a properties file read as ISO-8859-1. */
+  /** A UTF-8 no-break space as it appears when a properties file is read as ISO-8859-1. */
   private static final String MISREAD_SPACE = "\u00c2\u00a0";
 
   private final String text;
   private final @Nullable TextFile file;
 
-  /** The first line of each extension. */
+  /** The line on which each syntax extension first occurs. */
   private final Map<String, Integer> extensions = new LinkedHashMap<>();
 
   private final List<String> duplicates = new ArrayList<>();
@@ -54,7 +54,7 @@ final class JaasText {
     this.file = file;
   }
 
-  /** A parser for {@link #modules}. Quotes around the whole text are dropped. */
+  /** Returns a parser for {@link #modules}. Quotes around the whole text are removed. */
   static JaasText ofSection(String text) {
     String trimmed = text.trim();
     boolean quoted =
@@ -68,7 +68,7 @@ final class JaasText {
     return parser;
   }
 
-  /** A parser for {@link #sections}. */
+  /** Returns a parser for {@link #sections}. */
   static JaasText ofFile(TextFile file) {
     String text = file.lines().stream().map(TextFile.Line::text).collect(Collectors.joining("\n"));
     JaasText parser = new JaasText(text, file);
@@ -90,7 +90,7 @@ final class JaasText {
       entries.add(module());
     }
     if (entries.isEmpty()) {
-      throw new IllegalArgumentException("empty (expected: a login module)");
+      throw new IllegalArgumentException("the value is empty, but must name a login module");
     }
     return entries;
   }
@@ -106,34 +106,37 @@ final class JaasText {
       String name = name();
       List<AppConfigurationEntry> entries = new ArrayList<>();
       if (sections.put(name, entries) != null) {
-        throw error("section " + name + " twice (expected: each section once)");
+        throw error("section " + name + " is defined twice. Remove one definition");
       }
       if (!accept('{')) {
-        throw error("no { after the name of a section");
+        throw error("missing { after the section name");
       }
       while (!accept('}')) {
         entries.add(module());
       }
       if (!accept(';')) {
-        throw error("no ; after the } of section " + name);
+        throw error("missing ; after the } of section " + name);
       }
     }
     return sections;
   }
 
-  /** What the text parsed so far has that the JDK and Apache Kafka do not accept, with lines. */
+  /**
+   * Returns the syntax extensions found so far, which the JDK and Apache Kafka do not accept, with
+   * their line numbers.
+   */
   List<String> extensions() {
     List<String> found = new ArrayList<>();
     extensions.forEach((what, at) -> found.add(file == null ? what : "line " + at + ": " + what));
     return found;
   }
 
-  /** A warning for each option that a module sets again. */
+  /** Returns a warning for each option that a module sets more than once. */
   List<String> duplicates() {
     return duplicates;
   }
 
-  /** The first line of a file with a name or password that is not UTF-8; 0 if there is none. */
+  /** Returns the first line with a name or password that is not UTF-8, or 0 if there is none. */
   int undecodableLine() {
     return undecodableLine;
   }
@@ -146,13 +149,19 @@ final class JaasText {
           case "requisite" -> LoginModuleControlFlag.REQUISITE;
           case "sufficient" -> LoginModuleControlFlag.SUFFICIENT;
           case "optional" -> LoginModuleControlFlag.OPTIONAL;
-          default -> throw error("no flag after the login module (such as required)");
+          default ->
+              throw error(
+                  "the login module must be followed by required, requisite, sufficient or"
+                      + " optional");
         };
     Map<String, String> options = new HashMap<>();
     while (!accept(';')) {
       String name = asJdkReads(name());
       if (!accept('=')) {
-        throw error("an option of " + module + " without = (or no ; after the last one)");
+        throw error(
+            "an option of "
+                + module
+                + " is missing its =, or the last option is not followed by ;");
       }
       if (options.put(name, value(name)) != null) {
         duplicates.add(
@@ -166,7 +175,7 @@ final class JaasText {
 
   private String name() {
     if (!hasToken()) {
-      throw error("ends early (expected: ; at the end)");
+      throw error("unexpected end of the JAAS config. It must end with ;");
     }
     return atQuote() ? quoted() : word(false);
   }
@@ -175,7 +184,7 @@ final class JaasText {
     while (position < text.length() && text.charAt(position) <= ' ') {
       advance(1);
     }
-    // An unquoted value may begin with any character, so look past blanks only for a quote.
+    // An unquoted value may start with any character, so skip whitespace only before a quote.
     int start = position;
     while (blankLength() > 0) {
       position += blankLength();
@@ -186,7 +195,7 @@ final class JaasText {
       boolean unused = hasToken();
     }
     if (position == text.length()) {
-      throw error("ends early (expected: ; at the end)");
+      throw error("unexpected end of the JAAS config. It must end with ;");
     }
     String value = atQuote() ? quoted() : word(true);
     if (file == null) {
@@ -201,7 +210,10 @@ final class JaasText {
     return expanded(value);
   }
 
-  /** The JDK reads a JAAS file as UTF-8, and so do the clients that share its passwords. */
+  /**
+   * Decodes a token as UTF-8, as the JDK does for a JAAS file and as clients do for their
+   * passwords.
+   */
   private String asJdkReads(String token) {
     String read = file == null ? token : file.lines().get(line - 1).readAs(UTF_8, token);
     if (undecodableLine == 0 && !read.equals(token)) {
@@ -210,7 +222,7 @@ final class JaasText {
     return read;
   }
 
-  /** Replaces {@code ${name}} by that system property, as the JDK does in a file. */
+  /** Replaces {@code ${name}} with that system property, as the JDK does in a JAAS file. */
   private String expanded(String value) {
     return PROPERTY
         .matcher(value)
@@ -245,7 +257,7 @@ final class JaasText {
       value.append(text.charAt(end++));
     }
     if (end == text.length() || text.charAt(end) != quote) {
-      throw error("a quote is not closed");
+      throw error("missing closing quote");
     }
     if (file != null && quote == '\'') {
       note("single quotes");
@@ -280,7 +292,7 @@ final class JaasText {
       position++;
     }
     if (position == start) {
-      throw error("unexpected " + text.charAt(position) + " (expected: a name or a value)");
+      throw error("unexpected " + text.charAt(position) + " where a name or value is required");
     }
     return text.substring(start, position);
   }
@@ -300,7 +312,7 @@ final class JaasText {
     return true;
   }
 
-  /** Skips blanks and comments, and returns whether anything follows them. */
+  /** Skips whitespace and comments, and returns whether a token follows. */
   private boolean hasToken() {
     while (position < text.length()) {
       char c = text.charAt(position);
@@ -325,7 +337,9 @@ final class JaasText {
     return false;
   }
 
-  /** The length of the blank at the position; 0 for anything else. */
+  /**
+   * Returns the length of the whitespace character at the current position, or 0 if there is none.
+   */
   private int blankLength() {
     if (position == text.length()) {
       return 0;
@@ -354,7 +368,7 @@ final class JaasText {
     return new IllegalArgumentException(file == null ? message : "line " + line + ": " + message);
   }
 
-  /** Parsed modules in the form that JAAS uses, given those of each section name. */
+  /** Wraps a lookup of login modules by section name as a JAAS {@code Configuration}. */
   static Configuration configuration(
       Function<String, @Nullable List<AppConfigurationEntry>> sections) {
     return new Configuration() {

@@ -11,13 +11,14 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A login with a name and a password by one of the JDK's own mechanisms.
+ * The client side of a user name and password login with one of the JDK's SASL mechanisms.
  *
  * @param mechanism PLAIN or DIGEST-MD5
- * @param protocol the service name that both sides hash; some mechanisms need none
- * @param serverName the server name that both sides hash; empty for the one that it is called by
- * @param user the name
- * @param password secret
+ * @param protocol the service name that both sides include in the digest; unused by some mechanisms
+ * @param serverName the server name that both sides include in the digest; empty to use the host
+ *     name
+ * @param user the user name
+ * @param password the password, which must not be logged
  */
 public record JdkLogin(
     String mechanism, String protocol, String serverName, String user, String password)
@@ -34,7 +35,7 @@ public record JdkLogin(
             Map.of(),
             this::answer);
     if (client == null) {
-      throw new SaslException("this JVM has no " + mechanism);
+      throw new SaslException("This JVM does not support the SASL mechanism " + mechanism);
     }
     return new JdkAttempt(client);
   }
@@ -51,13 +52,13 @@ public record JdkLogin(
     }
   }
 
-  /** Everything but the password. */
+  /** Omits the password. */
   @Override
   public String toString() {
     return mechanism + " as " + user;
   }
 
-  /** The JDK's client. */
+  /** A client exchange backed by the JDK's {@code SaslClient}. */
   static final class JdkAttempt implements Attempt {
     private static final byte[] NOTHING = {};
 

@@ -4,7 +4,7 @@ import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** An exchange that the JDK's own mechanism conducts. Owned by its connection. */
+/** A server exchange backed by the JDK's {@code SaslServer}. Owned by its connection. */
 final class JdkSaslExchange implements SaslExchange {
   private final SaslServer server;
 
@@ -17,7 +17,7 @@ final class JdkSaslExchange implements SaslExchange {
     try {
       return server.evaluateResponse(token);
     } catch (IllegalStateException e) {
-      throw new SaslException("the exchange is over", e);
+      throw new SaslException("The SASL exchange is already complete", e);
     }
   }
 
@@ -36,7 +36,7 @@ final class JdkSaslExchange implements SaslExchange {
     try {
       server.dispose();
     } catch (SaslException e) {
-      // Nothing is left that could be forgotten.
+      // There is nothing else to release.
     }
   }
 }

@@ -10,15 +10,15 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A login by GSSAPI with the key from a keytab, through the JDK. For any thread.
+ * The client side of a GSSAPI login, using the JDK and a keytab. Thread-safe.
  *
- * <p>Asks the KDC on the caller's thread: for a new ticket of its own before the old one ends, and
- * once in that time for one for each server.
+ * <p>Contacts the KDC on the caller's thread: for a new ticket-granting ticket before the current
+ * one expires, and for one service ticket per server during that ticket's lifetime.
  */
 public final class KerberosLogin implements SaslLogin {
   private static final String NAME = "GSSAPI";
 
-  /** A ticket that ends earlier is not used any more. */
+  /** A ticket that expires sooner than this is replaced. */
   private static final Duration RESERVE = Duration.ofMinutes(5);
 
   private final JaasSection section;
@@ -26,10 +26,10 @@ public final class KerberosLogin implements SaslLogin {
   private KerberosSubject current; // guarded by this
 
   /**
-   * Logs in at once, so that a mistake shows at the start.
+   * Logs in immediately, so that a config error is reported at startup.
    *
-   * @param naming the principal of the server that is called by a host name or address
-   * @throws IOException when the login fails
+   * @param naming maps a host name or address to that server's principal
+   * @throws IOException if the login fails
    */
   public KerberosLogin(JaasSection section, Function<String, KerberosName> naming)
       throws IOException {
@@ -69,17 +69,17 @@ public final class KerberosLogin implements SaslLogin {
                     Map.of(),
                     callbacks -> {}));
     if (client == null) {
-      throw new SaslException("this JVM has no " + NAME);
+      throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
     return new TicketAttempt(subject, new JdkLogin.JdkAttempt(client));
   }
 
   @Override
   public String toString() {
-    return NAME + " by section " + section.name();
+    return NAME + " with JAAS section " + section.name();
   }
 
-  /** The same, with the tickets at hand. */
+  /** Runs a client exchange as the Kerberos subject that holds the tickets. */
   private record TicketAttempt(KerberosSubject subject, Attempt attempt) implements Attempt {
     @Override
     public byte[] answer(byte[] challenge) throws SaslException {

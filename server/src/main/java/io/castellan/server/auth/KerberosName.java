@@ -4,20 +4,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A Kerberos principal taken apart: {@code service/host@REALM}, of which host and realm may be
- * missing (RFC 4120, 6.2). A name without {@code @} is all service.
+ * A parsed Kerberos principal, {@code service/host@REALM}, where host and realm are optional (RFC
+ * 4120, 6.2). A name without {@code @} is treated entirely as the service.
  *
- * @param service the first part
- * @param host the second part, empty when there is none
- * @param realm the realm, empty when there is none
+ * @param service the first component
+ * @param host the second component, or empty
+ * @param realm the realm, or empty
  */
 public record KerberosName(String service, String host, String realm) {
   private static final Pattern FORM = Pattern.compile("([^/@]*)(?:/([^/@]*))?@([^/@]*)");
 
   /**
-   * Takes a principal apart.
+   * Parses a principal name.
    *
-   * @throws IllegalArgumentException when it has another form
+   * @throws IllegalArgumentException if the name is malformed
    */
   public static KerberosName parse(String principal) {
     if (principal.indexOf('@') < 0) {
@@ -26,13 +26,13 @@ public record KerberosName(String service, String host, String realm) {
     Matcher parts = FORM.matcher(principal);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
-          "principal: " + principal + " (expected: service/host@REALM)");
+          "Malformed Kerberos principal " + principal + ". The format is service/host@REALM");
     }
     String host = parts.group(2);
     return new KerberosName(parts.group(1), host == null ? "" : host, parts.group(3));
   }
 
-  /** Whether there is nothing but a name. */
+  /** Returns whether the name has neither a host nor a realm. */
   public boolean isSimple() {
     return host.isEmpty() && realm.isEmpty();
   }

@@ -14,18 +14,18 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has logged in with a keytab, and can act as such.
+ * A subject that has logged in to Kerberos with a keytab.
  *
- * @param subject with its keys and tickets
- * @param principal its name
+ * @param subject holds the keys and tickets
+ * @param principal the principal name
  */
 record KerberosSubject(Subject subject, String principal) {
   private static final String TICKET_GRANTING = "krbtgt/";
 
   /**
-   * Log in as a section of the JAAS file says.
+   * Logs in with the given JAAS section.
    *
-   * @throws IOException when the login fails, or yields no principal
+   * @throws IOException if the login fails or yields no principal
    */
   static KerberosSubject login(JaasSection section) throws IOException {
     try {
@@ -37,12 +37,18 @@ record KerberosSubject(Subject subject, String principal) {
         return new KerberosSubject(subject, principal.getName());
       }
     } catch (LoginException e) {
-      throw new IOException("section " + section.name() + ": " + e.getMessage(), e);
+      throw new IOException(
+          "Kerberos login failed for JAAS section " + section.name() + ": " + e.getMessage(), e);
     }
-    throw new IOException("section " + section.name() + ": no principal (expected: a keytab)");
+    throw new IOException(
+        "Kerberos login failed for JAAS section "
+            + section.name()
+            + ": no principal was found. Configure a keytab and a principal");
   }
 
-  /** Whether it has a ticket to get others with, for some time to come. */
+  /**
+   * Returns whether the subject has a ticket-granting ticket that stays valid for the given time.
+   */
   boolean hasTicketFor(Duration time) {
     Instant needed = Instant.now().plus(time);
     return subject.getPrivateCredentials(KerberosTicket.class).stream()
@@ -53,8 +59,8 @@ record KerberosSubject(Subject subject, String principal) {
                     && ticket.getEndTime().toInstant().isAfter(needed));
   }
 
-  /** Do something that needs its keys or tickets. */
-  // Subject.doAs is what JDK 17 and later have in common; its successor came with 18.
+  /** Runs an action that needs the subject's keys or tickets. */
+  // Subject.doAs works on JDK 17 and later; its replacement, callAs, requires JDK 18.
   @SuppressWarnings("removal")
   <T extends @Nullable Object> T act(PrivilegedExceptionAction<T> action) throws SaslException {
     try {

@@ -5,21 +5,25 @@ import java.security.MessageDigest;
 import java.util.Map;
 import javax.security.sasl.SaslException;
 
-/** PLAIN (RFC 4616): a client says its name and password. */
+/**
+ * The server side of SASL PLAIN (RFC 4616), in which the client sends its user name and password.
+ */
 public final class Plain implements SaslMechanism {
-  /** Its registered name. */
+  /** The SASL mechanism name. */
   public static final String NAME = "PLAIN";
 
   private final Map<String, String> users;
 
   /**
-   * @param users passwords by user
+   * Creates the mechanism.
+   *
+   * @param users passwords by user name
    */
   public Plain(Map<String, String> users) {
     this.users = Map.copyOf(users);
   }
 
-  /** What a client sends. */
+  /** Returns the token that a client sends to authenticate. */
   public static byte[] token(String user, String password) {
     return ("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8);
   }
@@ -41,14 +45,15 @@ public final class Plain implements SaslMechanism {
     public byte[] answer(byte[] token) throws SaslException {
       String[] parts = new String(token, StandardCharsets.UTF_8).split("\0", -1);
       if (parts.length != 3 || parts[1].isEmpty() || !user.isEmpty()) {
-        throw new SaslException("message of PLAIN (expected: user and password)");
+        throw new SaslException(
+            "Invalid SASL/PLAIN message: a user name and a password are required");
       }
       if (!parts[0].isEmpty() && !parts[0].equals(parts[1])) {
-        throw new SaslException("nobody may act for another user");
+        throw new SaslException("The authorization id differs from the user name");
       }
       String password = users.get(parts[1]);
       if (password == null || !MessageDigest.isEqual(bytes(password), bytes(parts[2]))) {
-        throw new SaslException("wrong user or password");
+        throw new SaslException("Invalid user name or password");
       }
       user = parts[1];
       return new byte[0];

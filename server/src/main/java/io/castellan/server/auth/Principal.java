@@ -1,16 +1,16 @@
 package io.castellan.server.auth;
 
 /**
- * Somebody who makes requests, in the form that access rules and logs use: {@code User:alice}.
+ * The identity that makes a request, in the form used by ACLs and logs: {@code User:alice}.
  *
- * @param type the kind of principal, {@code User} in everything that a broker itself establishes
- * @param name the name within its kind
+ * @param type the principal type; always {@code User} for principals that the broker authenticates
+ * @param name the name within that type
  */
 public record Principal(String type, String name) {
-  /** The kind of principal that mechanisms establish. */
+  /** The type of all authenticated principals. */
   public static final String USER = "User";
 
-  /** Whoever has not proved to be anybody. */
+  /** The principal of an unauthenticated client. */
   public static final Principal ANONYMOUS = new Principal(USER, "ANONYMOUS");
 
   @Override

@@ -3,33 +3,39 @@ package io.castellan.server.auth;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
-/** An exchange with one client, by which it proves who it is. Owned by its connection. */
+/** The server side of one client's SASL authentication. Owned by its connection. */
 public interface SaslExchange extends AutoCloseable {
   /**
-   * Answer a client's token.
+   * Evaluates a token from the client.
    *
-   * @return the server's token; null when the client needs none
-   * @throws SaslException when the client has proved not to be who it says
+   * @return the challenge to send, or null if there is none
+   * @throws SaslException if authentication fails
    */
   byte @Nullable [] answer(byte[] token) throws SaslException;
 
-  /** Whether the client has proved who it is. */
+  /** Returns whether the client has authenticated. */
   boolean isComplete();
 
-  /** Who the client is, once that is proved. */
+  /** Returns the client's identity once authentication is complete. */
   String authorizationId();
 
-  /** For how long what proved it counts from now on; the largest number for ever. */
+  /**
+   * Returns the remaining lifetime of the client's credential, or {@code Long.MAX_VALUE} if it does
+   * not expire.
+   */
   default long lifetimeMs() {
     return Long.MAX_VALUE;
   }
 
-  /** Whether the client has a delegation token, and so may not have more of them. */
+  /**
+   * Returns whether the client authenticated with a delegation token, in which case it may not
+   * create more tokens.
+   */
   default boolean isByToken() {
     return false;
   }
 
-  /** Forget what was exchanged. */
+  /** Disposes of the state of the exchange. */
   @Override
   void close();
 }

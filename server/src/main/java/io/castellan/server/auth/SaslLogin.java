@@ -2,30 +2,33 @@ package io.castellan.server.auth;
 
 import javax.security.sasl.SaslException;
 
-/** How this server proves to others who it is. Immutable; for any thread. */
+/**
+ * The client side of a SASL mechanism, with which this server authenticates to other servers.
+ * Immutable and thread-safe.
+ */
 public interface SaslLogin {
-  /** The mechanism's registered name. */
+  /** Returns the SASL mechanism name. */
   String mechanism();
 
   /**
-   * Begin to prove it to one server.
+   * Starts authenticating to one server.
    *
-   * @param host by which name or address the server is called
-   * @throws SaslException when this side is not able to
+   * @param host the server's host name or address
+   * @throws SaslException if the client cannot be initialized
    */
   Attempt begin(String host) throws SaslException;
 
-  /** One exchange, from the client's side. Owned by its connection. */
+  /** The client side of one SASL authentication. Owned by its connection. */
   interface Attempt {
     /**
-     * The next token.
+     * Returns the next token to send.
      *
-     * @param challenge what the server has said; empty at first
-     * @throws SaslException when the server has proved not to be who it should
+     * @param challenge the server's challenge; empty on the first call
+     * @throws SaslException if the challenge is invalid or the server fails to authenticate itself
      */
     byte[] answer(byte[] challenge) throws SaslException;
 
-    /** Whether this side has nothing more to say. */
+    /** Returns whether the client has no more tokens to send. */
     boolean isComplete();
   }
 }

@@ -2,15 +2,15 @@ package io.castellan.server.auth;
 
 import javax.security.sasl.SaslException;
 
-/** A SASL mechanism that a server offers. Immutable; for any thread. */
+/** A SASL mechanism that a server offers. Immutable and thread-safe. */
 public interface SaslMechanism {
-  /** Its registered name, such as {@code DIGEST-MD5}. */
+  /** Returns the SASL mechanism name, such as {@code DIGEST-MD5}. */
   String name();
 
   /**
-   * Begin an exchange with one client.
+   * Starts an exchange with one client.
    *
-   * @throws SaslException when the server itself is not able to
+   * @throws SaslException if the server side cannot be initialized
    */
   SaslExchange begin() throws SaslException;
 }

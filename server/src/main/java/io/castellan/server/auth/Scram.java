@@ -11,10 +11,11 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SCRAM (RFC 5802): a client proves that it knows its password without telling it.
+ * The server side of SASL SCRAM (RFC 5802), in which a client proves that it knows its password
+ * without sending it.
  *
- * <p>Rejected: to answer for users that do not exist, as the RFC suggests, so that nobody learns
- * who does; stock brokers refuse them at once, and their clients' errors are the same either way.
+ * <p>The RFC suggests continuing the exchange for unknown users to hide which users exist.
+ * Castellan rejects them immediately, as Apache Kafka does; clients get the same error either way.
  */
 public final class Scram implements SaslMechanism {
   private static final int NONCE_BYTES = 18;
@@ -25,13 +26,15 @@ public final class Scram implements SaslMechanism {
   private final SecureRandom random = new SecureRandom();
 
   /**
-   * @param credentials of a user as of now; null for who has none
+   * Creates the mechanism without delegation token support.
+   *
+   * @param credentials returns a user's current credential, or null if the user has none
    */
   public Scram(ScramHash hash, Function<String, @Nullable ScramCredential> credentials) {
     this(hash, credentials, TokenLogins.NONE);
   }
 
-  /** The same, also for who has a token. */
+  /** Creates a mechanism that also accepts delegation tokens. */
   public Scram(
       ScramHash hash, Function<String, @Nullable ScramCredential> credentials, TokenLogins tokens) {
     this.hash = hash;
@@ -71,23 +74,24 @@ public final class Scram implements SaslMechanism {
       return answer.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** {@code n,a=…,n=user,r=nonce}: who it is. */
+    /** Handles the client-first message, {@code n,a=…,n=user,r=nonce}, which names the user. */
     private String first(String message) throws SaslException {
       String[] parts = message.split(",", 3);
       if (parts.length < 3 || !(parts[0].equals("n") || parts[0].equals("y"))) {
-        throw new SaslException("first message of SCRAM (expected: n,,n=user,r=nonce)");
+        throw new SaslException(
+            "Invalid SCRAM client-first message: the format is n,,n=user,r=nonce");
       }
       Map<String, String> fields = fields(parts[2]);
       String name = unescaped(required(fields, "n"));
       if (!parts[1].isEmpty() && !parts[1].equals("a=" + fields.get("n"))) {
-        throw new SaslException("nobody may act for another user");
+        throw new SaslException("The authorization id differs from the user name");
       }
       boolean byToken = "true".equals(fields.get("tokenauth"));
       token = byToken ? tokens.find(name, hash) : null;
       ScramCredential found =
           token != null ? token.credential() : byToken ? null : credentials.apply(name);
       if (found == null) {
-        throw new SaslException("no such " + (byToken ? "token" : "user"));
+        throw new SaslException("Unknown SCRAM " + (byToken ? "token" : "user"));
       }
       user = token == null ? name : token.owner();
       credential = found;
@@ -104,15 +108,19 @@ public final class Scram implements SaslMechanism {
       return answer;
     }
 
-    /** {@code c=header,r=nonces,p=proof}: that it is. */
+    /**
+     * Handles the client-final message, {@code c=header,r=nonces,p=proof}, and verifies the proof.
+     */
     private String last(String message, ScramCredential known) throws SaslException {
       int end = message.lastIndexOf(",p=");
       Map<String, String> fields = fields(message);
       if (complete || end < 0 || !required(fields, "r").endsWith(nonce)) {
-        throw new SaslException("last message of SCRAM (expected: c=,r=,p=)");
+        throw new SaslException(
+            "Invalid SCRAM client-final message: c=, p= and the server's nonce in r= are required");
       }
       if (!header.equals(new String(decoded(fields, "c"), StandardCharsets.UTF_8))) {
-        throw new SaslException("the messages of SCRAM do not belong together");
+        throw new SaslException(
+            "The SCRAM channel binding does not match the client-first message");
       }
       String both = firstMessages + "," + message.substring(0, end);
       byte[] proof = decoded(fields, "p");
@@ -120,7 +128,7 @@ public final class Scram implements SaslMechanism {
       if (proof.length != signature.length
           || !MessageDigest.isEqual(
               hash.hash(ScramHash.xor(proof, signature)), known.storedKey())) {
-        throw new SaslException("wrong password");
+        throw new SaslException("Invalid password");
       }
       complete = true;
       return "v=" + Base64.getEncoder().encodeToString(hash.hmac(known.serverKey(), both));
@@ -164,7 +172,7 @@ public final class Scram implements SaslMechanism {
   static String required(Map<String, String> fields, String name) throws SaslException {
     String value = fields.get(name);
     if (value == null || value.isEmpty()) {
-      throw new SaslException("message of SCRAM without " + name + "=");
+      throw new SaslException("Invalid SCRAM message: missing attribute " + name + "=");
     }
     return value;
   }
@@ -173,7 +181,8 @@ public final class Scram implements SaslMechanism {
     try {
       return Base64.getDecoder().decode(required(fields, name));
     } catch (IllegalArgumentException e) {
-      throw new SaslException("message of SCRAM: " + name + "= is not in base 64", e);
+      throw new SaslException(
+          "Invalid SCRAM message: attribute " + name + "= is not valid Base64", e);
     }
   }
 

@@ -5,16 +5,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a server keeps of a user's password for SCRAM: enough to check a proof, too little to give
+ * A user's stored SCRAM credential. It is enough to verify a client's proof, but not to produce
  * one.
  */
 public record ScramCredential(byte[] salt, byte[] storedKey, byte[] serverKey, int iterations) {
 
   /**
-   * Reads the form in which stock brokers keep it: {@code salt=…,stored_key=…,server_key=…,
-   * iterations=4096}.
+   * Parses the format in which Apache Kafka stores credentials: {@code
+   * salt=…,stored_key=…,server_key=…,iterations=4096}.
    *
-   * @throws IllegalArgumentException without the text, which is secret
+   * @throws IllegalArgumentException if the text is malformed; the message omits the text, which is
+   *     secret
    */
   public static ScramCredential parse(String text) {
     Map<String, String> fields = new HashMap<>();
@@ -38,12 +39,12 @@ public record ScramCredential(byte[] salt, byte[] storedKey, byte[] serverKey, i
   private static String required(Map<String, String> fields, String name) {
     String value = fields.get(name);
     if (value == null) {
-      throw new IllegalArgumentException("scram credential: no " + name);
+      throw new IllegalArgumentException("The SCRAM credential is missing the field " + name);
     }
     return value;
   }
 
-  /** The form that {@link #parse} reads. */
+  /** Returns the credential in the format that {@link #parse} reads. */
   public String text() {
     Base64.Encoder base64 = Base64.getEncoder();
     return "salt="
@@ -56,7 +57,7 @@ public record ScramCredential(byte[] salt, byte[] storedKey, byte[] serverKey, i
         + iterations;
   }
 
-  /** Nothing of it. */
+  /** Omits all fields, which are secret. */
   @Override
   public String toString() {
     return "ScramCredential[hidden]";

@@ -9,7 +9,7 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** A mechanism of SCRAM and the arithmetic of its hash (RFC 5802, RFC 7677). */
+/** A SCRAM mechanism and its hash functions (RFC 5802, RFC 7677). */
 public enum ScramHash {
   /** SCRAM-SHA-256. */
   SHA_256("SCRAM-SHA-256", "SHA-256", "SHA256", 1),
@@ -31,17 +31,19 @@ public enum ScramHash {
     this.code = (byte) code;
   }
 
-  /** Its registered name, which is also the key of its credentials among a user's settings. */
+  /**
+   * Returns the SASL mechanism name, which is also the key of the credential in a user's config.
+   */
   public String mechanism() {
     return mechanism;
   }
 
-  /** The number that stands for it in requests (KIP-554). */
+  /** Returns the mechanism's code in the Kafka protocol (KIP-554). */
   public byte code() {
     return code;
   }
 
-  /** The mechanism of that name, or null. */
+  /** Returns the mechanism with this name, or null. */
   public static @Nullable ScramHash named(String mechanism) {
     for (ScramHash hash : values()) {
       if (hash.mechanism.equals(mechanism)) {
@@ -51,7 +53,7 @@ public enum ScramHash {
     return null;
   }
 
-  /** The mechanism of that number, or null. */
+  /** Returns the mechanism with this protocol code, or null. */
   public static @Nullable ScramHash of(byte code) {
     for (ScramHash hash : values()) {
       if (hash.code == code) {
@@ -61,7 +63,7 @@ public enum ScramHash {
     return null;
   }
 
-  /** The hash of some bytes. */
+  /** Computes H(bytes) as defined in RFC 5802. */
   public byte[] hash(byte[] bytes) {
     try {
       return MessageDigest.getInstance(digest).digest(bytes);
@@ -70,7 +72,7 @@ public enum ScramHash {
     }
   }
 
-  /** The keyed hash of a text. */
+  /** Computes HMAC(key, text) as defined in RFC 5802. */
   public byte[] hmac(byte[] key, String text) {
     try {
       String algorithm = "Hmac" + family;
@@ -82,7 +84,7 @@ public enum ScramHash {
     }
   }
 
-  /** The password as it goes into every further step: slow to make on purpose. */
+  /** Computes the SaltedPassword with PBKDF2, which is deliberately slow. */
   public byte[] salted(String password, byte[] salt, int iterations) {
     try {
       int bits = hash(new byte[0]).length * Byte.SIZE;
@@ -94,12 +96,12 @@ public enum ScramHash {
     }
   }
 
-  /** The key by which a client proves that it knows the password. */
+  /** Computes the ClientKey, with which a client proves that it knows the password. */
   public byte[] clientKey(byte[] saltedPassword) {
     return hmac(saltedPassword, CLIENT_KEY);
   }
 
-  /** What a server keeps of a salted password. */
+  /** Derives the credential that a server stores for a salted password. */
   public ScramCredential credential(byte[] salt, byte[] saltedPassword, int iterations) {
     return new ScramCredential(
         salt, hash(clientKey(saltedPassword)), hmac(saltedPassword, SERVER_KEY), iterations);

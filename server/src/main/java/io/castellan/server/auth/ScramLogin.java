@@ -8,17 +8,17 @@ import java.util.Map;
 import javax.security.sasl.SaslException;
 
 /**
- * A login with a name and a password by SCRAM (RFC 5802).
+ * The client side of a SCRAM login (RFC 5802).
  *
- * @param hash which of its mechanisms
- * @param user the name
- * @param password secret
+ * @param hash the SCRAM mechanism
+ * @param user the user name
+ * @param password the password, which must not be logged
  */
 public record ScramLogin(ScramHash hash, String user, String password) implements SaslLogin {
   private static final int NONCE_BYTES = 18;
   private static final int MIN_ITERATIONS = 4096;
 
-  /** Half a second of hashing, which no event loop should spend on a server that asks for more. */
+  /** Limits how long a server can make the event loop spend on hashing. */
   private static final int MAX_ITERATIONS = 1_000_000;
 
   private static final String HEADER = "n,,";
@@ -35,7 +35,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
     return new Exchange(Base64.getEncoder().encodeToString(nonce));
   }
 
-  /** Everything but the password. */
+  /** Omits the password. */
   @Override
   public String toString() {
     return mechanism() + " as " + user;
@@ -69,7 +69,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
             case NOTHING -> say(Said.NAME, HEADER + first());
             case NAME -> say(Said.PROOF, proof(message));
             case PROOF -> say(Said.ALL, checked(message));
-            case ALL -> throw new SaslException("the exchange is over");
+            case ALL -> throw new SaslException("The SASL exchange is already complete");
           };
       return answer.getBytes(StandardCharsets.UTF_8);
     }
@@ -84,7 +84,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
       String both = Scram.required(fields, "r");
       int iterations = iterations(fields);
       if (!both.startsWith(nonce) || both.equals(nonce)) {
-        throw new SaslException("the server answers somebody else");
+        throw new SaslException("The server's SCRAM nonce does not extend the client's nonce");
       }
       byte[] salted = hash.salted(password, Scram.decoded(fields, "s"), iterations);
       String header = Base64.getEncoder().encodeToString(HEADER.getBytes(StandardCharsets.UTF_8));
@@ -104,16 +104,20 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
           return iterations;
         }
       } catch (NumberFormatException e) {
-        // told below
+        // reported below
       }
       throw new SaslException(
-          "iterations of SCRAM (expected: " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + ")");
+          "The server's SCRAM iteration count is invalid (must be from "
+              + MIN_ITERATIONS
+              + " to "
+              + MAX_ITERATIONS
+              + ")");
     }
 
-    /** The server proves in turn that it knows the user. */
+    /** Verifies the server's signature, which proves that the server has the user's credential. */
     private String checked(String message) throws SaslException {
       if (!MessageDigest.isEqual(Scram.decoded(Scram.fields(message), "v"), serverSignature)) {
-        throw new SaslException("the server does not know the user");
+        throw new SaslException("The server's SCRAM signature is invalid");
       }
       return "";
     }

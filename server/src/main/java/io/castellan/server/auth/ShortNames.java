@@ -10,11 +10,11 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules that turn Kerberos principals into short names, in the notation of MIT Kerberos' {@code
- * auth_to_local}: the first rule that fits decides. {@code DEFAULT} takes the service of principals
- * of the machine's own realm; {@code RULE:[n:format](regex)s/from/to/g} fits principals of n parts
- * whose formatted name matches, and edits that name. Kafka's rules may end in {@code /L} or {@code
- * /U}, for a name in small or in capital letters (KIP-203). Immutable.
+ * Maps Kerberos principals to short names with rules in the syntax of MIT Kerberos' {@code
+ * auth_to_local}. The first matching rule wins. {@code DEFAULT} returns the first component of a
+ * principal in the default realm. {@code RULE:[n:format](regex)s/from/to/g} matches principals with
+ * n components whose formatted name matches the regex, and applies the substitution. Kafka's rules
+ * may end in {@code /L} or {@code /U} to convert to lower or upper case (KIP-203). Immutable.
  */
 public final class ShortNames {
   private static final Pattern RULE =
@@ -32,7 +32,7 @@ public final class ShortNames {
     this.ownRealm = ownRealm;
   }
 
-  /** One rule; the one without a format is {@code DEFAULT}. */
+  /** One mapping rule. A null format means {@code DEFAULT}. */
   private record Rule(
       int parts,
       @Nullable String format,
@@ -68,10 +68,10 @@ public final class ShortNames {
   }
 
   /**
-   * Reads rules, which stand one after another.
+   * Parses a sequence of rules.
    *
-   * @param ownRealm the machine's realm
-   * @throws IllegalArgumentException naming the text that is no rule
+   * @param ownRealm this machine's default realm
+   * @throws IllegalArgumentException naming the invalid rule
    */
   public static ShortNames parse(String text, String ownRealm) {
     List<Rule> rules = new ArrayList<>();
@@ -81,9 +81,9 @@ public final class ShortNames {
       next.region(at, text.length());
       if (!next.lookingAt()) {
         throw new IllegalArgumentException(
-            "rule: "
+            "Invalid rule "
                 + text.substring(at)
-                + " (expected: DEFAULT or RULE:[n:format](regex)s/a/b/g/L)");
+                + ". The format is DEFAULT or RULE:[n:format](regex)s/a/b/g/L");
       }
       rules.add(rule(next));
       at = next.end();
@@ -120,14 +120,15 @@ public final class ShortNames {
       return text == null ? null : Pattern.compile(text);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
-          "rule: " + text + " (expected: a regular expression, " + e.getDescription() + ")", e);
+          "Invalid regular expression " + text + " in a rule (" + e.getDescription() + ")", e);
     }
   }
 
   /**
-   * The short name of a principal; a simple name is its own.
+   * Returns a principal's short name. A simple name is returned unchanged.
    *
-   * @return null when no rule fits, or the first that does gives no short name
+   * @return null if no rule matches, or if the result of the first matching rule still contains a
+   *     slash or an at sign
    */
   public @Nullable String of(KerberosName name) {
     if (name.isSimple()) {

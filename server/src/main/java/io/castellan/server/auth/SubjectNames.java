@@ -9,10 +9,10 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules that turn the subject of a certificate into a name ({@code ssl.principal.mapping.rules},
- * KIP-371): the first that fits decides. {@code DEFAULT} takes the subject as it is; {@code
- * RULE:pattern/replacement/U} fits subjects that match as a whole, and has the result in upper case
- * ({@code L}: lower). Immutable.
+ * Maps a certificate's subject to a principal name ({@code ssl.principal.mapping.rules}, KIP-371).
+ * The first matching rule wins. {@code DEFAULT} returns the subject unchanged. {@code
+ * RULE:pattern/replacement/U} applies if the pattern matches the whole subject, and converts the
+ * result to upper case ({@code L} for lower case). Immutable.
  */
 public final class SubjectNames {
   private static final Pattern RULE =
@@ -44,9 +44,9 @@ public final class SubjectNames {
   }
 
   /**
-   * Reads rules, separated by commas.
+   * Parses a comma-separated list of rules.
    *
-   * @throws IllegalArgumentException naming the text that is no rule
+   * @throws IllegalArgumentException naming the invalid rule
    */
   public static SubjectNames parse(String text) {
     List<Rule> rules = new ArrayList<>();
@@ -56,7 +56,8 @@ public final class SubjectNames {
       next.region(at, text.length());
       if (!next.lookingAt()) {
         throw new IllegalArgumentException(
-            text.substring(at) + " (expected: DEFAULT or RULE:pattern/replacement/[LU])");
+            text.substring(at)
+                + " is not a valid rule. The format is DEFAULT or RULE:pattern/replacement/[LU]");
       }
       rules.add(
           next.group(1) != null
@@ -72,15 +73,15 @@ public final class SubjectNames {
       return Pattern.compile(text);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
-          text + " (expected: a regular expression, " + e.getDescription() + ")", e);
+          text + " is not a valid regular expression (" + e.getDescription() + ")", e);
     }
   }
 
   /**
-   * The name that a subject goes by.
+   * Returns the principal name for a subject.
    *
-   * @param subject in the form of RFC 2253
-   * @return null when no rule fits
+   * @param subject the distinguished name in RFC 2253 format
+   * @return null if no rule matches
    */
   public @Nullable String of(String subject) {
     for (Rule rule : rules) {

@@ -2,20 +2,23 @@ package io.castellan.server.auth;
 
 import org.jspecify.annotations.Nullable;
 
-/** Finds those who log in by SCRAM with a token in the place of a name (KIP-48). For any thread. */
+/**
+ * Looks up delegation tokens for SCRAM logins that use a token id as the user name (KIP-48).
+ * Thread-safe.
+ */
 public interface TokenLogins {
-  /** There are no tokens. */
+  /** A lookup that finds no tokens. */
   TokenLogins NONE = (tokenId, hash) -> null;
 
   /**
-   * What is known of a token.
+   * The data needed to authenticate a token.
    *
-   * @param owner whom its holder stands for
-   * @param credential of its secret
-   * @param lifetimeMs for how long it lasts, from now on
+   * @param owner the user that the token's holder authenticates as
+   * @param credential the SCRAM credential derived from the token's HMAC
+   * @param lifetimeMs the time until the token expires
    */
   record TokenLogin(String owner, ScramCredential credential, long lifetimeMs) {}
 
-  /** The token of that name; null when there is none. */
+  /** Returns the token with this id, or null. */
   @Nullable TokenLogin find(String tokenId, ScramHash hash);
 }

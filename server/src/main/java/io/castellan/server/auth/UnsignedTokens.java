@@ -21,17 +21,18 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * OAUTHBEARER (RFC 7628) with tokens that nobody has signed, which is all that stock takes unless
- * it is given a class of somebody's own (KIP-255). Anybody can make such a token for any name.
+ * The server side of SASL OAUTHBEARER (RFC 7628) with unsigned tokens, which is all that Apache
+ * Kafka accepts without a custom callback handler (KIP-255). Anyone can create such a token for any
+ * name.
  */
 public final class UnsignedTokens implements SaslMechanism {
-  /** The mechanism's registered name. */
+  /** The SASL mechanism name. */
   public static final String NAME = "OAUTHBEARER";
 
   private static final String OPTION = "unsecuredValidator";
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** Stands between what a client says. */
+  /** Separates the fields of the client's initial response. */
   private static final String DIVIDER = "\u0001";
 
   private static final Pattern ACTS_FOR = Pattern.compile("n,(?:a=([^,]*))?,");
@@ -44,8 +45,10 @@ public final class UnsignedTokens implements SaslMechanism {
   private final InstantSource clock;
 
   /**
-   * @param section its options {@code unsecuredValidator…} say what a token must hold
-   * @throws IllegalArgumentException naming an option that makes no sense
+   * Creates the mechanism.
+   *
+   * @param section its {@code unsecuredValidator…} options define what a token must contain
+   * @throws IllegalArgumentException naming the invalid option
    */
   public UnsignedTokens(JaasSection section, InstantSource clock) {
     this.nameClaim = option(section, "PrincipalClaimName", "sub");
@@ -56,7 +59,7 @@ public final class UnsignedTokens implements SaslMechanism {
       this.skew = Duration.ofMillis(Long.parseLong(skewMs));
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          OPTION + "AllowableClockSkewMs: " + skewMs + " (expected: a number)", e);
+          OPTION + "AllowableClockSkewMs: " + skewMs + " is not a number", e);
     }
     this.clock = clock;
   }
@@ -80,12 +83,14 @@ public final class UnsignedTokens implements SaslMechanism {
     return new Exchange();
   }
 
-  /** The strings, numbers and lists of strings of a part of a token, as words. */
+  /**
+   * Parses a token's header or payload. Scalars and string arrays are returned as lists of strings.
+   */
   private static Map<String, List<String>> read(String part) throws SaslException {
     Map<String, List<String>> claims = new HashMap<>();
     try (JsonParser parser = JSON.createParser(Base64.getUrlDecoder().decode(part))) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new SaslException("token (expected: JSON objects)");
+        throw new SaslException("Invalid token: the header and payload must be JSON objects");
       }
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String name = parser.currentName();
@@ -106,7 +111,8 @@ public final class UnsignedTokens implements SaslMechanism {
     } catch (IOException | IllegalArgumentException e) {
       throw e instanceof SaslException refused
           ? refused
-          : new SaslException("token (expected: JSON objects in base 64)", e);
+          : new SaslException(
+              "Invalid token: the header and payload must be Base64-encoded JSON", e);
     }
   }
 
@@ -118,29 +124,29 @@ public final class UnsignedTokens implements SaslMechanism {
     @Override
     public byte[] answer(byte[] message) throws SaslException {
       if (refusal != null) {
-        throw new SaslException(refusal); // which the client has been told, and has confirmed
+        throw new SaslException(refusal); // the client has acknowledged the error response
       }
       String[] parts = new String(message, StandardCharsets.UTF_8).split(DIVIDER);
       Matcher actsFor = ACTS_FOR.matcher(parts[0]);
       String token = token(parts);
       if (!actsFor.matches() || token == null) {
-        throw new SaslException("message of OAUTHBEARER (expected: a bearer token)");
+        throw new SaslException("Invalid SASL/OAUTHBEARER message: a bearer token is required");
       }
       String status = "invalid_token";
       try {
         Map<String, List<String>> claims = claims(token);
         if (!Set.copyOf(claims.getOrDefault(scopeClaim, List.of())).containsAll(requiredScope)) {
           status = "insufficient_scope";
-          throw new SaslException("token without the scope " + requiredScope);
+          throw new SaslException("The token lacks the required scope " + requiredScope);
         }
         String name = String.join(" ", claims.getOrDefault(nameClaim, List.of()));
         if (name.isBlank()) {
-          throw new SaslException("token without " + nameClaim);
+          throw new SaslException("The token lacks the claim " + nameClaim);
         }
         end = timed(claims);
         String other = actsFor.group(1);
         if (other != null && !other.isEmpty() && !other.equals(name)) {
-          throw new SaslException("nobody may act for another user");
+          throw new SaslException("The authorization id differs from the token's principal");
         }
         user = name;
         return new byte[0];
@@ -163,10 +169,10 @@ public final class UnsignedTokens implements SaslMechanism {
     private Map<String, List<String>> claims(String token) throws SaslException {
       String[] parts = token.split("\\.", -1);
       if (parts.length != 3 || !parts[2].isEmpty()) {
-        throw new SaslException("token (expected: one without a signature)");
+        throw new SaslException("Invalid token: only unsigned tokens are supported");
       }
       if (!List.of("none").equals(read(parts[0]).get("alg"))) {
-        throw new SaslException("token (expected: alg none)");
+        throw new SaslException("Invalid token: alg must be none");
       }
       Map<String, List<String>> claims = read(parts[1]);
       List<String> scope = claims.get(scopeClaim);
@@ -176,16 +182,16 @@ public final class UnsignedTokens implements SaslMechanism {
       return claims;
     }
 
-    /** When the token ends, if it counts now. */
+    /** Checks that the token is currently valid and returns its expiration time. */
     private Instant timed(Map<String, List<String>> claims) throws SaslException {
       Instant now = clock.instant();
       Instant ends = time(claims, "exp");
       if (ends == null || !ends.isAfter(now.minus(skew))) {
-        throw new SaslException("token that ended at " + ends);
+        throw new SaslException("The token has expired or has no expiration time exp=" + ends);
       }
       Instant begins = time(claims, "iat");
       if (begins != null && begins.isAfter(now.plus(skew))) {
-        throw new SaslException("token that begins at " + begins);
+        throw new SaslException("The token was issued in the future iat=" + begins);
       }
       return ends;
     }
@@ -199,7 +205,7 @@ public final class UnsignedTokens implements SaslMechanism {
       try {
         return Instant.ofEpochMilli((long) (Double.parseDouble(String.join("", value)) * 1000));
       } catch (NumberFormatException e) {
-        throw new SaslException("token with " + name + " (expected: a number)", e);
+        throw new SaslException("Invalid token: the claim " + name + " is not a number", e);
       }
     }
 

@@ -1,8 +1,8 @@
 /**
- * Who is at the other end of a connection, and how it proves that.
+ * Authentication: principals, SASL mechanisms and JAAS configuration.
  *
- * <p>A principal is a value: handlers and authorisation compare it, connections carry it. The
- * mechanisms that establish one live here, a class each.
+ * <p>A principal is a value that a connection carries and that handlers and the authorizer compare.
+ * Each mechanism that establishes a principal has its own class.
  */
 @NullMarked
 package io.castellan.server.auth;

@@ -7,25 +7,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which values of its type a key admits, parsed from the notation of the key tables:
+ * The valid values of a config key, parsed from the notation of the key tables:
  *
  * <pre>
- * -                        every value
- * [1,...]                  a number from 1 on
+ * -                        any value
+ * [1,...]                  a number of at least 1
  * [1,...,9]                a number from 1 to 9
- * [1,...,9] or -1          the same, or -1
- * {a, b}                   one of the words; of a list, each element
- * anycase {a, b}           the same, in any case
- * nonempty                 text or list that is not empty
- * version                  a release of Kafka: 2.8, 2.8.1, 3.0-IV1
- * throttled                replicas: empty, *, or partition:broker pairs
+ * [1,...,9] or -1          a number from 1 to 9, or -1
+ * {a, b}                   one of the listed words; applies to each element of a list
+ * anycase {a, b}           one of the listed words, ignoring case
+ * nonempty                 a non-empty string or list
+ * version                  a Kafka release: 2.8, 2.8.1, 3.0-IV1
+ * throttled                throttled replicas: empty, *, or partition:broker pairs
  * </pre>
  */
 public sealed interface Allowed {
-  /** What the value should have been, or null when it is allowed. */
+  /** Returns why the value is invalid, or null if it is valid. */
   @Nullable String objection(Object value);
 
-  /** Every value of the type. */
+  /** Accepts any value of the key's type. */
   record Any() implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -34,10 +34,10 @@ public sealed interface Allowed {
   }
 
   /**
-   * A number from {@code min} to {@code max}, both included.
+   * Accepts a number from {@code min} to {@code max}, inclusive.
    *
-   * @param max null when there is no upper limit
-   * @param besides one value outside that is allowed too, or null
+   * @param max null if there is no upper limit
+   * @param besides one additional valid value outside the range, or null
    */
   record NumberRange(BigDecimal min, @Nullable BigDecimal max, @Nullable BigDecimal besides)
       implements Allowed {
@@ -61,7 +61,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** One of these words; of a list, every element. */
+  /** Accepts one of the given words. For a list, every element must match. */
   record OneOf(List<String> words, boolean anyCase) implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -76,7 +76,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** Text or a list with something in it. */
+  /** Accepts a non-empty string or list. */
   record NonEmpty() implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -85,7 +85,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** Text of a fixed shape. */
+  /** Accepts text that matches a pattern. */
   record Shaped(Pattern pattern, String expectation) implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -97,7 +97,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** Reads the notation above. */
+  /** Parses the notation described on this interface. */
   static Allowed parse(String notation) {
     return switch (notation) {
       case "-" -> new Any();

@@ -5,11 +5,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The authentication schemes that are served: {@code ip} and {@code digest} as they are, others
- * when a key {@code authProvider.NAME} names their class, as with stock.
+ * The enabled ZooKeeper authentication schemes. As in Apache ZooKeeper, {@code ip} and {@code
+ * digest} are enabled by default, and others by naming their class in {@code authProvider.NAME}.
  *
- * @param schemes their names
- * @param superUsers the names that are to be super users
+ * @param schemes the scheme names
+ * @param superUsers the names of the super users
  */
 record AuthProviders(Set<String> schemes, Set<String> superUsers) {
   static final String DIGEST = "digest";
@@ -17,7 +17,7 @@ record AuthProviders(Set<String> schemes, Set<String> superUsers) {
   static final String ENSEMBLE = "ensemble";
   static final String SASL_CLASS = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
 
-  /** The prefix under which {@link ZooKeys} keeps these keys. */
+  /** The prefix under which {@link ZooKeys} stores the provider keys. */
   static final String PREFIX = "zookeeper.authProvider.";
 
   private static final String SUPER_USER = "zookeeper.superUser";
@@ -38,9 +38,9 @@ record AuthProviders(Set<String> schemes, Set<String> superUsers) {
           X509);
 
   /**
-   * What the keys ask for.
+   * Reads the providers from the config.
    *
-   * @throws ConfigException for a class that is not stock's own
+   * @throws ConfigException for a provider class that is not built into Apache ZooKeeper
    */
   static AuthProviders of(Settings settings) {
     Set<String> schemes = new TreeSet<>(Set.of(IP));
@@ -68,7 +68,7 @@ record AuthProviders(Set<String> schemes, Set<String> superUsers) {
     return schemes.contains(scheme);
   }
 
-  /** Whether clients may come with a certificate, which is a proof wherever it is looked at. */
+  /** Returns whether clients can connect over TLS, which enables the x509 scheme. */
   private static boolean isSecured(Settings settings) {
     return settings.isSet("secureClientPort")
         || settings.getBoolean("zookeeper.client.portUnification");
@@ -81,8 +81,9 @@ record AuthProviders(Set<String> schemes, Set<String> superUsers) {
           key
               + ": "
               + className
-              + " (expected: a provider of ZooKeeper's own; classes written for stock cannot be"
-              + " loaded, and without it clients would be treated otherwise than you mean)");
+              + " is not supported. Castellan cannot load custom authentication providers, and"
+              + " ignoring this one would change who has access. Use a provider built into"
+              + " ZooKeeper, or remove the key");
     }
     return scheme;
   }

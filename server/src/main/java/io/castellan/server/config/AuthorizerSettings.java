@@ -6,18 +6,21 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may do what, beside the rules that the cluster keeps.
+ * The authorizer's config, which applies in addition to the cluster's ACLs.
  *
- * @param superUsers who may do everything, as {@code User:alice}
- * @param allowsWithoutRules whether everybody may do everything to a resource that has no rules
+ * @param superUsers principals that may perform any operation, such as {@code User:alice}
+ * @param allowsWithoutRules {@code allow.everyone.if.no.acl.found}
  */
 public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRules) {
-  /** Keys of the authorizer itself, which stock's table of keys does not know. */
+  /**
+   * Keys that the authorizer reads itself and that are not in Apache Kafka's broker config
+   * definition.
+   */
   static final Set<String> OWN_KEYS = ownKeys();
 
   private static final String CLASS = "authorizer.class.name";
 
-  /** Stock's authorizer on ZooKeeper, and its name before 2.4. */
+  /** Apache Kafka's ZooKeeper-based authorizer, and its name before 2.4. */
   private static final Set<String> KNOWN =
       Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
@@ -29,9 +32,9 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
   }
 
   /**
-   * What the settings say; null where nobody is asked.
+   * Returns the authorizer config, or null if no authorizer is configured.
    *
-   * @throws ConfigException for an authorizer that is not stock's own
+   * @throws ConfigException for a custom authorizer class
    */
   static @Nullable AuthorizerSettings of(Settings settings) {
     String name = settings.getText(CLASS);
@@ -43,16 +46,17 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
           CLASS
               + ": "
               + name
-              + " (expected: kafka.security.authorizer.AclAuthorizer; classes written for stock"
-              + " cannot be loaded, and without it everybody would be let in)");
+              + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
+              + " would allow all requests. Use kafka.security.authorizer.AclAuthorizer");
     }
-    // A wrong value is reported when the file is read, not when the broker connects.
+    // Validate now, so that an invalid value is reported before the broker connects.
     AuthorizerZooKeeper.of(settings, ZooKeeperConnect.of(settings));
     Set<String> superUsers = new TreeSet<>();
     for (String user : settings.originals().getOrDefault("super.users", "").split(";", -1)) {
       if (!user.isBlank()) {
         if (user.indexOf(':') <= 0) {
-          throw new ConfigException("super.users: " + user + " (expected: User:name;User:name)");
+          throw new ConfigException(
+              "super.users: " + user + " is not a principal. The format is User:name;User:name");
         }
         superUsers.add(user.trim());
       }

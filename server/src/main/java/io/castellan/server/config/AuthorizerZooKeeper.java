@@ -32,10 +32,11 @@ public final class AuthorizerZooKeeper {
   }
 
   /**
-   * The authorizer's own connection; null if none of its keys is set and it shares the broker's.
+   * Returns the authorizer's own connection config, or null if none of its keys is set and it
+   * shares the broker's connection.
    *
-   * @param broker the broker's connection, whose connection timeout is the default
-   * @throws ConfigException naming the key
+   * @param broker the broker's connection config, which supplies the default connection timeout
+   * @throws ConfigException naming the invalid key
    */
   public static @Nullable ZooKeeperConnect of(Settings settings, ZooKeeperConnect broker) {
     Map<String, String> overrides = new HashMap<>();

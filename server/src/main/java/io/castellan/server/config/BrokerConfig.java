@@ -8,10 +8,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What server.properties says, one record per concern.
+ * The parsed server.properties, with one record per concern.
  *
- * @param settings every key as set, for DescribeConfigs and for what has no record of its own
- * @param authorizer who may do what; null where everybody may do everything
+ * @param settings all keys as configured, for DescribeConfigs and for keys that have no record
+ * @param authorizer the authorizer config, or null if all requests are allowed
  */
 public record BrokerConfig(
     Settings settings,
@@ -39,17 +39,18 @@ public record BrokerConfig(
   static final String PRODUCT = "Apache Kafka";
 
   /**
-   * Reads a server.properties.
+   * Reads a server.properties file.
    *
-   * @param overrides {@code key=value} pairs from the command line; each wins over the file
-   * @throws ConfigException in one line that names the file or the key
+   * @param overrides {@code key=value} pairs from the command line, which take precedence over the
+   *     file
+   * @throws ConfigException with a one-line message that names the file or key
    */
   public static BrokerConfig load(Path file, List<String> overrides) {
     ConfigFile source = ConfigFile.ofKafka(file);
     for (String override : overrides) {
       int equals = override.indexOf('=');
       if (equals <= 0) {
-        throw new ConfigException("--override: " + override + " (expected: key=value)");
+        throw new ConfigException("--override: " + override + " is not in the format key=value");
       }
       source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
@@ -66,9 +67,9 @@ public record BrokerConfig(
   }
 
   /**
-   * Takes the entries of a server.properties apart.
+   * Parses the entries of a server.properties file.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static BrokerConfig of(Map<String, String> entries) {
     return ofResolved(ConfigProviders.resolve(entries, System.getenv()), FileNotes.NONE);
@@ -80,8 +81,8 @@ public record BrokerConfig(
       throw new ConfigException(
           "process.roles: "
               + entries.get("process.roles")
-              + " (expected: unset, and zookeeper.connect set: brokers keep their metadata in"
-              + " ZooKeeper here, not in KRaft)");
+              + " selects KRaft mode, which Castellan does not support. Remove process.roles and"
+              + " set zookeeper.connect");
     }
     ForeignClasses.refuse(settings);
     return new BrokerConfig(
@@ -110,7 +111,8 @@ public record BrokerConfig(
   }
 
   /**
-   * broker.id and node.id are one setting under two names, and stock tells both when one is set.
+   * Copies broker.id to node.id or the reverse. They are synonyms, and Apache Kafka reports both
+   * when one is set.
    */
   private static Map<String, String> withBothIds(Map<String, String> entries) {
     Map<String, String> all = new TreeMap<>(entries);
@@ -125,8 +127,9 @@ public record BrokerConfig(
   }
 
   /**
-   * The same configuration with the chroot as Apache Kafka reads it, for example with a trailing
-   * comment as part of the path. Null unless that is another chroot than {@link #zooKeeper} has.
+   * Returns this config with the chroot as Apache Kafka reads it, for example with a trailing
+   * comment as part of the path. Returns null if that is the chroot that {@link #zooKeeper} already
+   * has.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
     FileNotes notes = settings.notes();
@@ -142,12 +145,14 @@ public record BrokerConfig(
     return waits ? literal.waitingForZooKeeper() : literal;
   }
 
-  /** The cluster id in the meta.properties of the log directories; null if they are new. */
+  /**
+   * Returns the cluster id from meta.properties in the log directories, or null if they are new.
+   */
   public @Nullable String storedClusterId() {
     return DataLocations.stored(logs.dirs(), "cluster.id");
   }
 
-  /** The same for a broker that waits for ZooKeeper for as long as it takes. */
+  /** Returns a copy of this config with no ZooKeeper connection timeout. */
   public BrokerConfig waitingForZooKeeper() {
     return new BrokerConfig(
         settings,
@@ -174,7 +179,7 @@ public record BrokerConfig(
         clients);
   }
 
-  /** What an operator should be told about the keys of this file. */
+  /** Returns the warnings about this file's keys to log at startup. */
   public KeyReport report() {
     return KeyReport.of(settings, listeners);
   }

@@ -10,9 +10,12 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The three places that a broker's values are set in, and the values that count. Immutable. */
+/**
+ * The three layers of a broker's config (server.properties, cluster-wide defaults and per-broker
+ * overrides) and the resulting effective values. Immutable.
+ */
 public final class BrokerLayers {
-  /** What stands for all brokers where a broker's name is asked for. */
+  /** The entity name that stands for the cluster-wide default. */
   public static final String DEFAULT_NAME = "<default>";
 
   private final Settings file;
@@ -21,10 +24,12 @@ public final class BrokerLayers {
   private final Settings effective;
 
   /**
+   * Merges the three layers.
+   *
    * @param file server.properties
-   * @param dynamicDefault what the cluster sets for all brokers
-   * @param dynamicBroker what it sets for this one
-   * @throws ConfigException when a dynamic value is wrong
+   * @param dynamicDefault the cluster-wide dynamic config
+   * @param dynamicBroker this broker's dynamic config
+   * @throws ConfigException if a dynamic value is invalid
    */
   public BrokerLayers(
       Settings file, Map<String, String> dynamicDefault, Map<String, String> dynamicBroker) {
@@ -53,16 +58,16 @@ public final class BrokerLayers {
     return Settings.of(file.table(), merged);
   }
 
-  /** Nothing but the file. */
+  /** Returns layers with no dynamic config. */
   public static BrokerLayers of(Settings file) {
     return new BrokerLayers(file, Map.of(), Map.of());
   }
 
   /**
-   * The layers without those dynamic values that cannot be used: somebody has written them past the
-   * brokers, and the others count all the same. What stands elsewhere is fetched from there.
+   * Builds the layers, resolving config provider references and skipping invalid dynamic values.
+   * Such values were written directly to ZooKeeper and must not block the valid ones.
    *
-   * @param onProblem told of each, in one line that names key and value
+   * @param onProblem receives a one-line message with the key and value of each skipped entry
    */
   public static BrokerLayers usable(
       Settings file,
@@ -74,8 +79,8 @@ public final class BrokerLayers {
   }
 
   /**
-   * The same values count, and the dynamic layers are shown as they are stored, with what cannot be
-   * used: whoever is to remove it has to see it.
+   * Returns layers with the same effective values whose dynamic layers are as stored, including
+   * invalid values. An operator has to see an invalid value in order to remove it.
    */
   public BrokerLayers showing(Map<String, String> storedDefault, Map<String, String> storedBroker) {
     return new BrokerLayers(file, storedDefault, storedBroker, effective);
@@ -97,11 +102,11 @@ public final class BrokerLayers {
   }
 
   /**
-   * Fails unless what the cluster is to set can be used above a file.
+   * Validates dynamic config values on top of server.properties.
    *
-   * @param stored all of it
-   * @param names which of it to look at
-   * @throws ConfigException in one line that names the key
+   * @param stored all entries of one dynamic layer
+   * @param names the keys to validate
+   * @throws ConfigException with a one-line message that names the key
    */
   public static void check(Settings file, Map<String, String> stored, Set<String> names) {
     ConfigProviders providers = ConfigProviders.above(file, stored);
@@ -114,13 +119,13 @@ public final class BrokerLayers {
   }
 
   /**
-   * Fails unless those settings of logs can be had that stand elsewhere. They were tried on one
-   * broker only, and at another time; passed over, they would leave a default in their place by
-   * which records are deleted.
+   * Checks that all {@code log.*} values that come from config providers can be resolved. They were
+   * validated earlier and on one broker only, and skipping one would apply a default that could
+   * delete records.
    *
-   * @param stored all that the cluster sets in one place
-   * @param overridden the names whose values there do not count
-   * @throws ConfigException in one line that names the key
+   * @param stored all entries of one dynamic layer
+   * @param overridden keys that a higher layer overrides, which are not checked
+   * @throws ConfigException with a one-line message that names the key
    */
   public static void checkFetchedOfLogs(
       Settings file, Map<String, String> stored, Set<String> overridden) {
@@ -130,11 +135,11 @@ public final class BrokerLayers {
   }
 
   /**
-   * Fails if a change of providers leaves a setting behind that needs them.
+   * Checks that a change of config providers leaves no value with an unresolvable reference.
    *
-   * @param before all that the cluster sets in one place
-   * @param after what it is to set there
-   * @throws ConfigException in one line that names the key
+   * @param before the entries of one dynamic layer
+   * @param after that layer's entries after the change
+   * @throws ConfigException with a one-line message that names the key
    */
   public static void checkProviders(
       Settings file, Map<String, String> before, Map<String, String> after) {
@@ -147,13 +152,15 @@ public final class BrokerLayers {
     for (String name : fetched(file, before)) {
       if (!served.contains(name) && Objects.equals(before.get(name), after.get(name))) {
         throw new ConfigException(
-            name + ": its provider would be gone (expected: to be changed or removed with it)");
+            name
+                + ": its config provider would be removed. Change or delete this key in the same"
+                + " request");
       }
     }
     check(file, after, served);
   }
 
-  /** The names of the settings whose values stand elsewhere, wholly or in part. */
+  /** Returns the keys whose values contain a config provider reference. */
   private static Set<String> fetched(Settings file, Map<String, String> stored) {
     ConfigProviders providers = ConfigProviders.above(file, stored);
     return stored.entrySet().stream()
@@ -163,11 +170,12 @@ public final class BrokerLayers {
   }
 
   /**
-   * What may be told of a problem that settings have together. Such messages quote values, and
-   * whoever may change settings need not be one who may read files: where values stand elsewhere,
-   * only their names are told. Passwords are in no message, and do not count.
+   * Returns a message about a validation failure that is safe to send to a client. Such messages
+   * quote values, and permission to alter configs does not imply permission to read files, so if
+   * any value comes from a config provider, only those keys are named. Passwords are ignored
+   * because no message contains them.
    *
-   * @param stored what the cluster sets, by place
+   * @param stored the entries of each dynamic layer
    */
   public static String told(Exception problem, Settings file, List<Map<String, String>> stored) {
     Set<String> fetched = new TreeSet<>();
@@ -175,25 +183,26 @@ public final class BrokerLayers {
     fetched.removeIf(name -> name.endsWith(".password"));
     return fetched.isEmpty()
         ? String.valueOf(problem.getMessage())
-        : String.join(", ", fetched) + ": what stands elsewhere, or another value, cannot be used";
+        : String.join(", ", fetched)
+            + ": a value from a config provider, or another value, is invalid";
   }
 
-  /** What server.properties sets. */
+  /** Returns the static config from server.properties. */
   public Settings file() {
     return file;
   }
 
-  /** What the cluster sets for all brokers. */
+  /** Returns the cluster-wide dynamic config. */
   public Map<String, String> dynamicDefault() {
     return dynamicDefault;
   }
 
-  /** What the cluster sets for this one. */
+  /** Returns this broker's dynamic config. */
   public Map<String, String> dynamicBroker() {
     return dynamicBroker;
   }
 
-  /** The values that count. */
+  /** Returns the merged values that are in effect. */
   public Settings effective() {
     return effective;
   }

@@ -7,7 +7,7 @@ package io.castellan.server.config;
  * @param alternativeNames {@code ssl.allow.san.changes}; names may always be added
  */
 public record CertificateChanges(boolean subject, boolean alternativeNames) {
-  /** What the settings allow for a listener. */
+  /** Returns the changes that the config allows for a listener. */
   public static CertificateChanges allowed(Settings settings, String listener) {
     ListenerKeys keys = new ListenerKeys(settings, listener);
     return new CertificateChanges(

@@ -1,15 +1,15 @@
 package io.castellan.server.config;
 
 /**
- * How logs are compacted, {@code log.cleaner.*}.
+ * The log cleaner config, {@code log.cleaner.*}.
  *
- * @param enabled whether they are
- * @param threads how many are compacted side by side
- * @param backoffMs how long to wait when none needs it
- * @param dedupeBufferBytes what the maps of keys may take, of all threads together
- * @param loadFactor how full such a map may get
- * @param ioBufferBytes what the buffers may take, of all threads together
- * @param bytesPerSecond how much may be read and written, by all threads together
+ * @param enabled whether logs are compacted
+ * @param threads the number of cleaner threads
+ * @param backoffMs how long to sleep when no log needs cleaning
+ * @param dedupeBufferBytes total size of the offset maps of all threads
+ * @param loadFactor maximum load factor of an offset map
+ * @param ioBufferBytes total size of the I/O buffers of all threads
+ * @param bytesPerSecond limit on the combined read and write rate of all threads
  */
 public record CleanerSettings(
     boolean enabled,
@@ -22,9 +22,9 @@ public record CleanerSettings(
   private static final long LEAST_PER_THREAD = 1 << 20;
 
   /**
-   * Looks at a change of settings at run time, which stock lets go only so far at a time.
+   * Validates a dynamic update. As in Apache Kafka, the thread count may at most halve or double.
    *
-   * @throws ConfigException in stock's words
+   * @throws ConfigException with Apache Kafka's wording
    */
   public static void checkChange(Settings before, Settings after) {
     int threads = of(after).threads;
@@ -46,7 +46,7 @@ public record CleanerSettings(
     }
   }
 
-  /** As they count now: the cluster may change them at run time. */
+  /** Reads the cleaner config, which can be updated dynamically. */
   public static CleanerSettings of(Settings settings) {
     int threads = settings.getInt("log.cleaner.threads");
     long dedupe = settings.getLong("log.cleaner.dedupe.buffer.size");
@@ -54,9 +54,9 @@ public record CleanerSettings(
       throw new ConfigException(
           "log.cleaner.dedupe.buffer.size: "
               + dedupe
-              + " (expected: > "
+              + " is too small. It must be more than "
               + LEAST_PER_THREAD
-              + " for each of log.cleaner.threads)");
+              + " bytes per thread; raise it or lower log.cleaner.threads");
     }
     return new CleanerSettings(
         settings.getBoolean("log.cleaner.enable"),

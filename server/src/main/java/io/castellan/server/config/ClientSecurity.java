@@ -10,13 +10,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client comes to a cluster, as the properties of stock's clients say it: {@code
- * security.protocol} and the keys {@code ssl.} and {@code sasl.} that it needs.
+ * A client's security config in the format of Apache Kafka's clients: {@code security.protocol} and
+ * the {@code ssl.} and {@code sasl.} keys that it requires.
  *
- * @param tls null for plain connections
- * @param mechanism by which it proves who it is; null where nobody asks
- * @param jaas {@code sasl.jaas.config}; null where the JVM's own file counts; secret
- * @param kerberosService the first part of the brokers' Kerberos principals; empty for none
+ * @param tls null for plaintext connections
+ * @param mechanism the SASL mechanism, or null without SASL
+ * @param jaas {@code sasl.jaas.config}, which is secret; null to use the JVM's JAAS file
+ * @param kerberosService the service name in the brokers' Kerberos principals, or empty
  */
 public record ClientSecurity(
     @Nullable TlsSettings tls,
@@ -24,22 +24,22 @@ public record ClientSecurity(
     @Nullable String jaas,
     String kerberosService) {
 
-  /** Plain connections of nobody in particular. */
+  /** Plaintext connections without authentication. */
   public static final ClientSecurity NONE = new ClientSecurity(null, null, null, "");
 
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
   /**
-   * Reads a file such as stock's tools take by {@code --command-config}.
+   * Reads a file in the format that Apache Kafka's tools accept for {@code --command-config}.
    *
-   * @throws ConfigException in one line that names the file or the key
+   * @throws ConfigException with a one-line message that names the file or key
    */
   public static ClientSecurity read(Path file) {
     return read(file, warning -> {});
   }
 
-  /** The same, with the warnings about how the file was read. */
+  /** Reads a {@code --command-config} file and reports syntax warnings to the given consumer. */
   public static ClientSecurity read(Path file, Consumer<String> warnings) {
     ConfigFile source = ConfigFile.ofKafka(file);
     FileNotes notes = source.notes(BrokerConfig.PRODUCT, null);
@@ -63,9 +63,12 @@ public record ClientSecurity(
         entries.getOrDefault("security.protocol", "PLAINTEXT").trim().toUpperCase(Locale.ROOT);
     if (!PROTOCOLS.contains(protocol)) {
       throw new ConfigException(
-          "security.protocol: " + protocol + " (expected: one of " + PROTOCOLS + ")");
+          "security.protocol: "
+              + protocol
+              + " is not a security protocol. Use one of "
+              + PROTOCOLS);
     }
-    // A broker's keys of these names are what a client's are, with the same types.
+    // Clients and brokers share these keys and their types, so the broker's table is used.
     Map<String, String> security = new TreeMap<>(entries);
     security.keySet().removeIf(key -> !key.startsWith("ssl.") && !key.startsWith("sasl."));
     ListenerKeys keys = new ListenerKeys(Settings.of(ConfigTable.broker(), security), "none");
@@ -78,7 +81,7 @@ public record ClientSecurity(
         keys.textOrEmpty("sasl.kerberos.service.name"));
   }
 
-  /** Everything but the secrets. */
+  /** Omits the secrets. */
   @Override
   public String toString() {
     return "ClientSecurity[" + tls + ", " + mechanism + "]";

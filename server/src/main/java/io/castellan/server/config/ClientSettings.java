@@ -1,17 +1,18 @@
 package io.castellan.server.config;
 
 /**
- * What clients are held to.
+ * Quotas and limits that apply to clients.
  *
- * @param quotaWindows over how many windows of time their usage is measured
- * @param quotaWindowMs how long each of these is
- * @param mutationWindows over how many windows the partitions gather that they may create
- * @param mutationWindowMs how long each of these is
- * @param producerByteRate bytes a second of each client id that has no other limit; {@link
- *     Long#MAX_VALUE} for any number
- * @param consumerByteRate likewise
- * @param telemetryMaxBytes how large the metrics may be that one pushes at once
- * @param describedPartitions how many partitions one answer describes at most (KIP-966)
+ * @param quotaWindows the number of sample windows for client quotas
+ * @param quotaWindowMs the length of each sample window
+ * @param mutationWindows the number of sample windows for controller mutation quotas
+ * @param mutationWindowMs the length of each controller mutation window
+ * @param producerByteRate default produce quota per client id, in bytes per second; {@link
+ *     Long#MAX_VALUE} for unlimited
+ * @param consumerByteRate default fetch quota per client id, in the same form
+ * @param telemetryMaxBytes maximum size of one telemetry push
+ * @param describedPartitions maximum number of partitions in one DescribeTopicPartitions response
+ *     (KIP-966)
  */
 public record ClientSettings(
     int quotaWindows,

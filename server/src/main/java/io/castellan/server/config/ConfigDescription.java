@@ -8,17 +8,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key as DescribeConfigs answers it.
+ * One config entry of a DescribeConfigs response.
  *
  * @param name the key
- * @param type its type, or null for a key that no table has
- * @param value the value that counts, or a dynamic one that is passed over as it cannot be used;
- *     null when unset, secret, or of an unknown key
- * @param source where it comes from
- * @param sensitive whether the value is withheld
- * @param readOnly whether it can only be changed in the file
- * @param synonyms the value in every place that sets it, the strongest first
- * @param meaning one sentence; empty for an unknown key
+ * @param type the value type, or null for an unknown key
+ * @param value the effective value, or a dynamic value that is skipped as invalid; null if the key
+ *     is unset, sensitive or unknown
+ * @param source where the value comes from
+ * @param sensitive whether the value is redacted
+ * @param readOnly whether the key can only be changed in the file
+ * @param synonyms the value from every source that sets it, in order of precedence
+ * @param meaning a one-sentence description; empty for an unknown key
  */
 public record ConfigDescription(
     String name,
@@ -30,10 +30,10 @@ public record ConfigDescription(
     List<Synonym> synonyms,
     String meaning) {
 
-  /** A value and the place that sets it. */
+  /** A value and the source that sets it. */
   public record Synonym(String name, @Nullable String value, ConfigSource source) {}
 
-  // Groups of keys with one meaning in different units or grains, the strongest first.
+  // Keys that configure the same thing in different units or scopes, in order of precedence.
   private static final List<List<String>> GROUPS =
       List.of(
           List.of("log.roll.ms", "log.roll.hours"),
@@ -41,7 +41,7 @@ public record ConfigDescription(
           List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
           List.of("log.flush.interval.ms", "log.flush.scheduler.interval.ms"));
 
-  /** Every key of a topic, by name. */
+  /** Describes a topic's config. */
   public static List<ConfigDescription> ofTopic(
       Map<String, String> overrides, BrokerLayers layers) {
     Settings topic = TopicConfig.settings(overrides, layers.effective());
@@ -50,7 +50,10 @@ public record ConfigDescription(
     return ofEntity(topic, keys, ConfigSource.TOPIC, layers);
   }
 
-  /** Every key of a group that stock shows, by name, and what else it sets. */
+  /**
+   * Describes a group's config: the keys that Apache Kafka lists, plus any internal key that is
+   * set.
+   */
   public static List<ConfigDescription> ofGroup(
       Map<String, String> overrides, BrokerLayers layers) {
     Settings group = GroupConfig.settings(overrides, layers.effective());
@@ -59,7 +62,7 @@ public record ConfigDescription(
     return ofEntity(group, keys, ConfigSource.GROUP, layers);
   }
 
-  /** Every key of a subscription of clients' metrics, by name. */
+  /** Describes the config of a client metrics subscription. */
   public static List<ConfigDescription> ofClientMetrics(
       Map<String, String> overrides, BrokerLayers layers) {
     ConfigTable table = ConfigTable.clientMetrics();
@@ -80,7 +83,7 @@ public record ConfigDescription(
         synonyms.addAll(synonyms(key.inherits().get(0), layers));
       }
       if (own == ConfigSource.GROUP && key.defaultText() != null) {
-        // Groups have their own defaults, also of what they inherit.
+        // Group keys have their own defaults, even for inherited values.
         String name = key.inherits().isEmpty() ? key.name() : key.inherits().get(0);
         synonyms.removeIf(synonym -> synonym.source() == ConfigSource.DEFAULT);
         synonyms.add(new Synonym(name, shown(key, key.defaultText()), ConfigSource.DEFAULT));
@@ -90,7 +93,7 @@ public record ConfigDescription(
     return all;
   }
 
-  /** The loggers of a broker, with their levels. */
+  /** Describes a broker's loggers and their levels. */
   public static List<ConfigDescription> ofLoggers(Map<String, String> levels) {
     List<ConfigDescription> all = new ArrayList<>();
     levels.forEach(
@@ -101,7 +104,7 @@ public record ConfigDescription(
     return all;
   }
 
-  /** Every key of a broker, and what else its file sets, by name. */
+  /** Describes all broker keys and any other key that is set, sorted by name. */
   public static List<ConfigDescription> ofBroker(BrokerLayers layers) {
     Settings effective = layers.effective();
     Set<String> names = new TreeSet<>(effective.originals().keySet());
@@ -131,7 +134,7 @@ public record ConfigDescription(
     return all;
   }
 
-  /** What the cluster sets for all brokers, by name; nothing else. */
+  /** Describes only the cluster-wide dynamic defaults. */
   public static List<ConfigDescription> ofBrokerDefaults(BrokerLayers layers) {
     List<ConfigDescription> all = new ArrayList<>();
     for (Map.Entry<String, String> entry : layers.dynamicDefault().entrySet()) {
@@ -168,7 +171,7 @@ public record ConfigDescription(
         key.meaning());
   }
 
-  /** What no server.properties has, and somebody has set all the same. */
+  /** Describes a key that is set but is not in the broker's key table. */
   private static ConfigDescription beyondTheTable(String name, List<Synonym> synonyms) {
     ConfigKey rate = ReplicationRates.find(name);
     return rate == null
@@ -176,7 +179,7 @@ public record ConfigDescription(
         : describe(rate, synonyms.get(0).value(), synonyms, rate.isReadOnly());
   }
 
-  // Stock withholds the value of a key that it does not know: it might be a plug-in's password.
+  // Apache Kafka redacts the value of an unknown key, because it might be a plugin's password.
   private static ConfigDescription unknown(String name, List<Synonym> synonyms) {
     List<Synonym> withheld =
         synonyms.stream().map(s -> new Synonym(s.name(), null, s.source())).toList();
@@ -188,9 +191,9 @@ public record ConfigDescription(
   }
 
   /**
-   * The values of a broker key and of those that share its meaning, place by place. As in stock,
-   * those before the key's own first value are left out: {@code retention.ms} has no synonym while
-   * only {@code log.retention.hours} is set.
+   * Returns the values of a broker key and its synonyms from each source. As in Apache Kafka,
+   * entries before the key's own first value are omitted: {@code retention.ms} has no synonyms
+   * while only {@code log.retention.hours} is set.
    */
   private static List<Synonym> synonyms(String name, BrokerLayers layers) {
     List<String> group = group(name);
@@ -232,8 +235,8 @@ public record ConfigDescription(
   }
 
   /**
-   * A value as stock writes it: numbers and words without blanks, lists with bare commas, secrets
-   * not at all. One that cannot be used is shown as it stands.
+   * Formats a value as Apache Kafka does: trimmed, with lists joined by commas, and null if
+   * sensitive. An invalid value is returned unchanged.
    */
   private static @Nullable String shown(ConfigKey key, @Nullable String text) {
     if (text == null || key.isSensitive()) {

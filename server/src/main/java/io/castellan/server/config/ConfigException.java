@@ -3,18 +3,20 @@ package io.castellan.server.config;
 import java.nio.file.InvalidPathException;
 
 /**
- * A configuration that cannot be started with; the message is one line that names the file or key
- * and what it should be.
+ * Thrown for an invalid configuration. The message is one line that names the file or key, the
+ * problem and the remedy.
  */
 public final class ConfigException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** A refusal with its text. */
+  /** Creates an exception with a one-line message. */
   public ConfigException(String message) {
     super(message);
   }
 
-  /** Says in one line why a file name cannot be used, which is usually the process's locale. */
+  /**
+   * Describes in one line why a file name is invalid, which is usually due to the process's locale.
+   */
   public static String describe(InvalidPathException e) {
     if (e.getInput().chars().allMatch(c -> c < 0x80)) {
       return "not a valid path (" + e.getReason() + ")";
@@ -26,7 +28,7 @@ public final class ConfigException extends RuntimeException {
         + ") cannot encode. Start with LC_ALL=C.UTF-8, or use an ASCII path";
   }
 
-  /** A refusal in the form that Kafka's tools show: key, value, expectation. */
+  /** Creates an exception in Apache Kafka's format, with the key, the value and the requirement. */
   static ConfigException invalid(String key, String value, String expectation) {
     return new ConfigException(
         "Invalid value " + value + " for configuration " + key + ": " + expectation);

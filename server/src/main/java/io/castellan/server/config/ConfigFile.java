@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A zoo.cfg, dynamic file, server.properties or client properties file in its two readings: the
- * intended one of {@link ConfigParser}, and the literal one of Apache's servers. It collects the
- * warnings for the operator. {@link DataLocations} decides where the literal reading stays in
- * force.
+ * A zoo.cfg, dynamic config, server.properties or client properties file, parsed in two ways: the
+ * intended reading from {@link ConfigParser}, and the literal reading that Apache's servers use.
+ * Also collects warnings for the operator. {@link DataLocations} decides where the literal reading
+ * must be kept.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
@@ -31,7 +31,7 @@ final class ConfigFile {
   private final Map<String, String> values = new TreeMap<>();
   private final Map<String, String> literal;
 
-  /** Warnings about the value of a key, at most one for each. */
+  /** At most one warning about the value of each key. */
   private final Map<String, String> valueWarnings = new LinkedHashMap<>();
 
   private final List<String> otherWarnings = new ArrayList<>();
@@ -85,17 +85,19 @@ final class ConfigFile {
     return new ConfigFile(file, ValueSyntax::ofKafka);
   }
 
-  /** The values in force, by key; of duplicates the last. */
+  /** Returns the effective values by key. For a duplicate key, the last value wins. */
   Map<String, String> values() {
     return values;
   }
 
-  /** What Apache's servers read; empty if they cannot read the file at all. */
+  /**
+   * Returns the values as Apache's servers read them; empty if they cannot read the file at all.
+   */
   Map<String, String> literal() {
     return literal;
   }
 
-  /** Sets a key in both readings, as the command line does. */
+  /** Applies a command-line override to both readings. */
   void override(String key, String value) {
     values.put(key, value);
     literal.put(key, value);
@@ -103,13 +105,15 @@ final class ConfigFile {
     valueWarnings.remove(key);
   }
 
-  /** Puts the literal reading of a key in force, which may be that the key is not set. */
+  /** Makes the literal reading of a key effective, which may unset the key. */
   void useLiteral(String key) {
     literalInForce = true;
     values.compute(key, (name, intended) -> literal.get(key));
   }
 
-  /** Sets the warning about the value of a key; the sentence continues after the key's name. */
+  /**
+   * Sets the warning about a key's value. The given text follows the key's name in the sentence.
+   */
   void warn(String key, String sentence) {
     valueWarnings.put(key, path + ": " + where(key) + " " + sentence);
   }
@@ -119,20 +123,23 @@ final class ConfigFile {
     otherWarnings.add(warning);
   }
 
-  /** {@code line 4: log.dirs}, or only the key if the file does not set it. */
+  /**
+   * Returns a location such as {@code line 4: log.dirs}, or only the key if the file does not set
+   * it.
+   */
   String where(String key) {
     Entry entry = byKey.get(key);
     return entry == null ? key : entry.toString();
   }
 
-  /** What the rest of the configuration needs to know of this file. */
+  /** Returns the line numbers and warnings that later stages of config loading need. */
   FileNotes notes(String product, @Nullable String literalChroot) {
     Map<String, Integer> lines = new LinkedHashMap<>();
     byKey.forEach((key, entry) -> lines.put(key, entry.line()));
     return new FileNotes(lines, warnings(product, literalChroot != null), literalChroot);
   }
 
-  /** One line for each warning, beginning with the name of its file; none for a clean file. */
+  /** Returns one line per warning, each starting with its file name. */
   List<String> warnings(String product) {
     return warnings(product, false);
   }
@@ -141,7 +148,7 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // Correcting a line whose literal reading is in force would hide the data.
+      // Correcting a line whose literal reading is in effect would hide existing data.
       boolean caution = literalInForce || chrootUndecided;
       warnings.add(
           TextFile.differenceWarning(path, product, differences)
@@ -167,9 +174,9 @@ final class ConfigFile {
   }
 
   /**
-   * The error to stop with: it names the file, and the misspelled keys that may be the cause.
+   * Builds the startup error, which names the file and any misspelled keys that may be the cause.
    *
-   * @param meant gives the key that an unknown one resembles; null for any other key
+   * @param meant returns the known key that an unknown key resembles, or null
    */
   ConfigException failure(String message, Function<String, @Nullable String> meant) {
     FileNotes notes = notes("", null);
@@ -187,7 +194,7 @@ final class ConfigFile {
     return new ConfigException(line.toString());
   }
 
-  /** The text for the admin server, with the values of passwords and unknown secrets hidden. */
+  /** Returns the file's text for the AdminServer, with passwords and other secrets hidden. */
   String textWithoutSecrets() {
     List<@Nullable String> lines = new ArrayList<>();
     text.lines().forEach(line -> lines.add(line.text()));
@@ -207,7 +214,10 @@ final class ConfigFile {
     return shown.toString();
   }
 
-  /** A file that exists under the literal name stays in use; data directories have other rules. */
+  /**
+   * Keeps the literal reading of a path if that file exists. Data directories are handled
+   * separately.
+   */
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
@@ -223,7 +233,7 @@ final class ConfigFile {
     }
   }
 
-  /** Why the path of a key may not mean what its author expects, and the remedy; or null. */
+  /** Returns why a key's path may not mean what its author intended, with the remedy, or null. */
   @Nullable String ambiguity(String key) {
     Entry entry = byKey.get(key);
     if (entry == null) {
@@ -273,7 +283,7 @@ final class ConfigFile {
     }
   }
 
-  /** Compiled only for a file that needs them. */
+  /** Holder class, so that the patterns are compiled only when a file needs them. */
   private static final class Patterns {
     static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$");
 

@@ -4,15 +4,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key of a configuration file, as its table declares it.
+ * The definition of one config key, from its key table.
  *
- * @param defaultText the default as it would stand in the file, or null when the key is unset
- *     without it
- * @param inherits for a topic's key, the broker keys whose values it takes over, the first that is
- *     set; otherwise empty
- * @param line the releases that know the key: {@code 3.9}, {@code internal} (3.9, which tells
- *     nobody), {@code 4} (4.x only) or {@code 2} (2.x and before)
- * @param meaning one sentence
+ * @param defaultText the default as it would be written in the file, or null if there is none
+ * @param inherits for a topic key, the broker keys that supply its default, in order of precedence;
+ *     otherwise empty
+ * @param line the release line that has the key: {@code 3.9}, {@code internal} (an internal key of
+ *     3.9), {@code 4} (4.x only) or {@code 2} (2.x and earlier)
+ * @param meaning a one-sentence description
  */
 public record ConfigKey(
     String name,
@@ -25,20 +24,20 @@ public record ConfigKey(
     KeyEffect effect,
     String meaning) {
 
-  /** Whether the value must not be shown. */
+  /** Returns whether the value must be redacted. */
   public boolean isSensitive() {
     return type == ValueType.PASSWORD;
   }
 
-  /** Whether the key can only be changed in the file. */
+  /** Returns whether the key can only be changed in the file. */
   public boolean isReadOnly() {
     return scope == KeyScope.READ_ONLY;
   }
 
   /**
-   * Reads and checks a value.
+   * Parses and validates a value.
    *
-   * @throws ConfigException in stock's words: key, value, expectation
+   * @throws ConfigException with Apache Kafka's wording
    */
   public Object parse(String text) {
     Object value = type.parse(name, text);

@@ -15,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses Java's properties syntax as people type it. A file that uses only that syntax, in ASCII,
- * gives what {@link java.util.Properties} gives. In addition a key may follow {@code export},
- * blanks may be no-break spaces, the separator may be full-width, and a value may have quotes and a
- * trailing comment as far as its {@link ValueSyntax} allows.
+ * A lenient parser for Java properties syntax. An ASCII file in standard syntax gives the same
+ * result as {@link java.util.Properties}. In addition, a key may follow {@code export}, whitespace
+ * may include no-break spaces, the separator may be full-width, and a value may have quotes and a
+ * trailing comment if its {@link ValueSyntax} allows.
  */
 final class ConfigParser {
   private static final String EXPORT = "export";
@@ -26,12 +26,12 @@ final class ConfigParser {
   private static final String CLOSING_QUOTES = "\"'”’";
 
   /**
-   * One key with its value.
+   * One key and its value.
    *
-   * @param line the number of its first line, from 1
-   * @param lastLine the number of its last line
-   * @param escaped the value before its backslash escapes are resolved
-   * @param extensions what it uses beyond the properties syntax, in words for a warning
+   * @param line the entry's first line number, starting at 1
+   * @param lastLine the entry's last line number
+   * @param escaped the value before backslash escapes are resolved
+   * @param extensions descriptions of the non-standard syntax that it uses, for warnings
    */
   record Entry(
       String key,
@@ -41,7 +41,7 @@ final class ConfigParser {
       int lastLine,
       String escaped,
       Set<String> extensions) {
-    /** Without the value, which may be a password. */
+    /** Omits the value, which may be a password. */
     @Override
     public String toString() {
       return "line " + line + ": " + key;
@@ -55,7 +55,7 @@ final class ConfigParser {
   /** The first line joined with its continuation lines. */
   private final String text;
 
-  /** Where in {@link #text} each of those lines ends. */
+  /** The end position of each joined line in {@link #text}. */
   private final List<Integer> lineEnds = new ArrayList<>();
 
   private int position;
@@ -99,7 +99,7 @@ final class ConfigParser {
     return entries;
   }
 
-  /** Whether an odd number of backslashes precedes the position. */
+  /** Returns whether an odd number of backslashes precedes the position. */
   static boolean isEscaped(CharSequence text, int at) {
     int from = at;
     while (from > 0 && text.charAt(from - 1) == '\\') {
@@ -160,7 +160,7 @@ final class ConfigParser {
       skipBlanks();
       halfWidthNoted(text.charAt(position++));
     }
-    // A password may begin with a no-break space, unless the key is set off by one as well.
+    // A password may start with a no-break space, unless one also follows the key.
     boolean keySetOff = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (keySetOff && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -170,7 +170,7 @@ final class ConfigParser {
     }
   }
 
-  /** Reads up to the end or a comment, where it leaves {@link #position}. */
+  /** Reads a value up to the end of the text or a comment, and leaves {@link #position} there. */
   private String value(ValueSyntax syntax) {
     boolean list = syntax != ValueSyntax.PATH;
     StringBuilder value = new StringBuilder();
@@ -214,7 +214,10 @@ final class ConfigParser {
     return !isEscaped(text, at - 1) && !(numbered && syntax.isName()); // "Rack #3"
   }
 
-  /** Where the quote at {@link #position} closes, if it encloses a whole element; else -1. */
+  /**
+   * Returns the position that closes the quote at {@link #position} if the quotes enclose a whole
+   * element, otherwise -1.
+   */
   private int closingQuote(boolean list) {
     int kind = OPENING_QUOTES.indexOf(text.charAt(position));
     int closing = kind < 0 ? -1 : text.indexOf(CLOSING_QUOTES.charAt(kind), position + 1);
@@ -229,7 +232,10 @@ final class ConfigParser {
     return whole ? closing : -1;
   }
 
-  /** Trailing ASCII blanks alone stay, as in Apache's reading; the settings trim them. */
+  /**
+   * Trims trailing whitespace. Plain ASCII whitespace at the end of the line is kept, as in
+   * Apache's reading, and is trimmed later when the value is parsed.
+   */
   private void trimEnd(StringBuilder value, boolean beforeComment) {
     int end = value.length();
     boolean ascii = true;
@@ -242,7 +248,10 @@ final class ConfigParser {
     }
   }
 
-  /** Replaces full-width punctuation and no-break spaces; in paths only between the elements. */
+  /**
+   * Replaces full-width punctuation and no-break spaces. In paths, it does so only between list
+   * elements.
+   */
   private String normalized(StringBuilder value, ValueSyntax syntax) {
     boolean plain = syntax == ValueSyntax.PLAIN;
     int at = 0;
@@ -269,7 +278,7 @@ final class ConfigParser {
   }
 
   /**
-   * Replaces the full-width separators around the type {@code User}; the names stay as they are.
+   * Replaces the full-width separators around the type {@code User}, leaving the names unchanged.
    */
   private void normalizePrincipals(StringBuilder value) {
     Matcher type = Pattern.compile("(?:^|[;；])\\s*User[:：]").matcher(value.toString());
@@ -281,7 +290,7 @@ final class ConfigParser {
   }
 
   private String asApacheReads(String part) {
-    // Only lines that are not ASCII differ in their charsets.
+    // The charset matters only for lines that are not ASCII.
     for (int i = first; i < first + lineEnds.size(); i++) {
       Line line = lines.get(i);
       if (!isAscii(line.text())) {
@@ -291,7 +300,7 @@ final class ConfigParser {
     return part;
   }
 
-  /** How many lines the text up to a position spans. */
+  /** Returns the number of lines that the text spans up to a position. */
   private int linesUpTo(int at) {
     int count = 1;
     while (count < lineEnds.size() && lineEnds.get(count - 1) <= at) {
@@ -344,7 +353,10 @@ final class ConfigParser {
     }
   }
 
-  /** Returns whether the blank is one in the properties syntax too. */
+  /**
+   * Records non-ASCII whitespace as an extension, and returns whether the character is ASCII
+   * whitespace.
+   */
   private boolean noteBlank(char blank) {
     if (!isAsciiBlank(blank)) {
       extensions.add("no-break or other non-ASCII space");

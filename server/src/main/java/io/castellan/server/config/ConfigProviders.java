@@ -23,19 +23,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts into a server.properties, and into what the cluster sets above it (KIP-226), what stands
- * elsewhere: {@code ${name:path:key}} or {@code ${name:key}}, where {@code config.providers} lists
- * the name, as stock does since 2.3 (KIP-421). Served are stock's own three classes: a file of
- * properties, a directory with a file for each key (KIP-632) and the environment (KIP-887).
+ * Resolves {@code ${name:path:key}} and {@code ${name:key}} references in server.properties and
+ * dynamic configs (KIP-226) for the providers listed in {@code config.providers}, as Apache Kafka
+ * does since 2.3 (KIP-421). Supports the three built-in providers: properties file, directory with
+ * one file per key (KIP-632) and environment variables (KIP-887).
  *
- * <p>Stock leaves the reference itself in the place of a value that is not there. That text would
- * then be the password of whoever reads it, so here the start is refused.
+ * <p>Apache Kafka leaves an unresolved reference in place, so the reference text itself could
+ * become a password. Castellan refuses to start instead.
  */
 final class ConfigProviders {
   private static final String LIST = "config.providers";
   private static final String CLASSES = "org.apache.kafka.common.config.provider.";
 
-  /** Which classes may be used at all; all where it is not set, as in stock since 3.8. */
+  /**
+   * System property that lists the allowed provider classes. If unset, all are allowed, as in
+   * Apache Kafka since 3.8.
+   */
   private static final String ALLOWED_CLASSES = "org.apache.kafka.automatic.config.providers";
 
   private static final int MAX_FILE_BYTES = 1 << 20;
@@ -45,13 +48,13 @@ final class ConfigProviders {
   private static final Pattern REFERENCE =
       Pattern.compile("\\$\\{(?<name>[^}:]*):(?:(?<path>[^}:]*):)?(?<key>[^}]*)}");
 
-  /** Where the values of one name stand. */
+  /** One configured provider. */
   private interface Source {
-    /** Returns the value of a key; null if there is none. */
+    /** Returns the value of a key, or null. */
     @Nullable String find(String path, String key) throws IOException;
   }
 
-  /** Where it is said which names there are, and what they are. */
+  /** Looks up the config entries that list and define the providers. */
   private final Function<String, @Nullable String> entries;
 
   private final Map<String, String> environment;
@@ -66,10 +69,10 @@ final class ConfigProviders {
   }
 
   /**
-   * Returns the entries with all references to listed names replaced; anything else of that form is
-   * left as it is.
+   * Returns the entries with all references to listed providers resolved. Other references are left
+   * unchanged.
    *
-   * @throws ConfigException when a value cannot be had, naming the key that wants it
+   * @throws ConfigException naming the key whose reference cannot be resolved
    */
   static Map<String, String> resolve(Map<String, String> entries, Map<String, String> environment) {
     ConfigProviders providers = new ConfigProviders(entries::get, environment);
@@ -82,11 +85,11 @@ final class ConfigProviders {
   }
 
   /**
-   * Those for settings above a file, which may name providers themselves; else the file's serve.
-   * Where the file limits what may be read, only its own do: the limit would mean nothing beside
-   * others.
+   * Returns the providers for a dynamic config layer, which may define its own and otherwise uses
+   * those of server.properties. If server.properties restricts what providers may read, only its
+   * own providers are allowed, since others could bypass the restriction.
    *
-   * @param stored all that the cluster sets in one place
+   * @param stored all entries of one dynamic layer
    */
   static ConfigProviders above(Settings file, Map<String, String> stored) {
     Map<String, String> own = file.originals();
@@ -106,23 +109,25 @@ final class ConfigProviders {
   private static @Nullable String ofFile(Map<String, String> own, String name) {
     if (name.endsWith(".class") && !own.containsKey(name)) {
       throw new ConfigException(
-          name + ": not in server.properties (expected: there, as it limits what may be read)");
+          name
+              + ": the provider must be defined in server.properties, because that file restricts"
+              + " what providers may read");
     }
     return own.get(name);
   }
 
-  /** Whether a setting's value, or a part of it, is fetched from where it stands. */
+  /** Returns whether a value contains a reference to a listed provider. */
   boolean fetches(String key, String text) {
     return !isOfProviders(key)
         && REFERENCE.matcher(text).results().anyMatch(found -> names.contains(found.group(1)));
   }
 
   /**
-   * The value of a setting.
+   * Resolves and validates a value.
    *
-   * @param text as it is set
-   * @throws ConfigException when it cannot be had, or is none for this key; what stands elsewhere
-   *     is not told
+   * @param text the value as configured
+   * @throws ConfigException if the value cannot be resolved or is invalid; the message omits the
+   *     resolved value
    */
   String value(Settings file, String key, String text) {
     String value = resolve(key, text);
@@ -131,17 +136,21 @@ final class ConfigProviders {
     } catch (ConfigException e) {
       throw value.equals(text)
           ? e
-          : new ConfigException(key + ": " + text + ": what stands there is no value for it");
+          : new ConfigException(
+              key + ": " + text + ": the resolved value is not valid for this key");
     }
     return value;
   }
 
-  /** Whether a key says which providers there are, or what one of them is. */
+  /** Returns whether a key is {@code config.providers} or defines a provider. */
   static boolean isOfAny(String key) {
     return key.equals(LIST) || isOfProviders(key);
   }
 
-  /** Whether a key belongs to one of the providers, of whose names no table can know. */
+  /**
+   * Returns whether a key defines a provider. Such keys contain the provider's name, so no key
+   * table lists them.
+   */
   static boolean isOfProviders(String key) {
     return key.startsWith(LIST + ".");
   }
@@ -168,7 +177,7 @@ final class ConfigProviders {
 
   private String fetch(String key, String name, Matcher reference) {
     String path = reference.group("path");
-    String why = "no such value, or not an allowed one";
+    String why = "the value does not exist, or the provider is not allowed to read it";
     try {
       String value =
           sources
@@ -189,7 +198,13 @@ final class ConfigProviders {
     String allowed = System.getProperty(ALLOWED_CLASSES);
     if (allowed != null && !list(allowed).contains(type)) {
       throw new ConfigException(
-          classKey + ": " + type + " (expected: one of -D" + ALLOWED_CLASSES + "=" + allowed + ")");
+          classKey
+              + ": "
+              + type
+              + " is not allowed. Add the class to -D"
+              + ALLOWED_CLASSES
+              + "="
+              + allowed);
     }
     return switch (type) {
       case CLASSES + "FileConfigProvider" -> inFile(allowedPaths(name));
@@ -199,11 +214,11 @@ final class ConfigProviders {
           throw new ConfigException(
               classKey
                   + ": "
-                  + (type.isEmpty() ? "not set" : type)
-                  + " (expected: FileConfigProvider, DirectoryConfigProvider or"
-                  + " EnvVarConfigProvider of "
+                  + (type.isEmpty() ? "an empty class name" : type)
+                  + " is not supported. Castellan cannot load custom config providers; use"
+                  + " FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider from "
                   + CLASSES
-                  + "*; other classes written for stock cannot be loaded)");
+                  + "*");
     };
   }
 
@@ -217,13 +232,13 @@ final class ConfigProviders {
       try {
         properties.load(new StringReader(read(file)));
       } catch (IllegalArgumentException e) {
-        throw new IOException("not in properties syntax", e);
+        throw new IOException("the file is not in properties syntax", e);
       }
       return properties.getProperty(key);
     };
   }
 
-  /** The whole of a file is the value, as in stock, with the end of its line if it has one. */
+  /** As in Apache Kafka, the value is the whole file, including any trailing line break. */
   private static Source inDirectory(List<Path> allowed) {
     return (path, key) -> {
       Path directory = allowed(path, allowed);
@@ -235,18 +250,21 @@ final class ConfigProviders {
     };
   }
 
-  /** Whoever may change settings names the file: it may be a segment, a pipe or /dev/zero. */
+  /**
+   * Reads a small regular file. Any client that may alter configs chooses the path, so it could be
+   * a log segment, a pipe or /dev/zero.
+   */
   private static String read(Path file) throws IOException {
     BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
     if (found.isRegularFile()) {
       try (InputStream in = Files.newInputStream(file)) {
-        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1); // those of /proc tell no size
+        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1); // files in /proc report no size
         if (bytes.length <= MAX_FILE_BYTES) {
           return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         }
       }
     }
-    throw new IOException("expected: a regular file of at most " + MAX_FILE_BYTES + " bytes");
+    throw new IOException("not a regular file of at most " + MAX_FILE_BYTES + " bytes");
   }
 
   private Source inEnvironment(String name) {
@@ -261,7 +279,7 @@ final class ConfigProviders {
     }
   }
 
-  /** KIP-993. */
+  /** Returns the paths that a provider is restricted to (KIP-993). */
   private List<Path> allowedPaths(String name) {
     String paths = entry(LIST + "." + name + PATHS);
     try {
@@ -282,12 +300,12 @@ final class ConfigProviders {
         return path.toRealPath();
       }
     } catch (IOException e) {
-      // told below
+      // reported below
     }
-    throw new InvalidPathException(path.toString(), "expected: absolute paths that exist");
+    throw new InvalidPathException(path.toString(), "each path must be absolute and must exist");
   }
 
-  /** Returns where a path leads; null if it is empty, or leads to none of the allowed places. */
+  /** Resolves a path, or returns null if it is empty or outside the allowed paths. */
   private static @Nullable Path allowed(String path, List<Path> allowed) throws IOException {
     if (path.isEmpty()) {
       return null;

@@ -1,22 +1,22 @@
 package io.castellan.server.config;
 
-/** Where a value comes from, the strongest first; as DescribeConfigs tells it. */
+/** The source of a config value as reported by DescribeConfigs, in order of precedence. */
 public enum ConfigSource {
-  /** The topic's own znode. */
+  /** The topic's config znode. */
   TOPIC(1),
-  /** The znode of a subscription of clients' metrics (KIP-714). */
+  /** The config znode of a client metrics subscription (KIP-714). */
   CLIENT_METRICS(7),
-  /** The group's own znode. */
+  /** The group's config znode. */
   GROUP(8),
-  /** What a logger is set to, until the next start (KIP-412). */
+  /** A logger level, which lasts until the next restart (KIP-412). */
   BROKER_LOGGER(6),
-  /** The znode of one broker (KIP-226). */
+  /** The config znode of one broker (KIP-226). */
   DYNAMIC_BROKER(2),
-  /** The znode of all brokers. */
+  /** The config znode with the cluster-wide broker defaults. */
   DYNAMIC_DEFAULT(3),
-  /** server.properties. */
+  /** The server.properties file. */
   STATIC_BROKER(4),
-  /** The table of keys. */
+  /** The default from the key table. */
   DEFAULT(5);
 
   private final int code;
@@ -25,7 +25,7 @@ public enum ConfigSource {
     this.code = code;
   }
 
-  /** The number that stands for it on the wire. */
+  /** Returns the code used in the Kafka protocol. */
   public int code() {
     return code;
   }

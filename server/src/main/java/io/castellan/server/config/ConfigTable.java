@@ -14,11 +14,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table of keys by name, for any thread. Read from a text resource beside this class, a line a
- * key, fields separated by {@code " | "}.
+ * A table of config key definitions, read from a text resource next to this class. Each line
+ * defines one key, with fields separated by {@code " | "}. Thread-safe.
  *
- * <p>A line is taken apart when its key is first asked for: a start asks for a fifth of them, and
- * runs in an interpreter.
+ * <p>A line is parsed on first use, because startup needs only a fraction of the keys and runs in
+ * the interpreter.
  */
 public final class ConfigTable {
   private final Row row;
@@ -30,65 +30,62 @@ public final class ConfigTable {
     this.lines = lines;
   }
 
-  /** The keys of server.properties. */
+  /** Returns the keys of server.properties. */
   public static ConfigTable broker() {
     return Broker.TABLE;
   }
 
-  /** The keys of a topic. */
+  /** Returns the topic config keys. */
   public static ConfigTable topic() {
     return Topic.TABLE;
   }
 
-  /** The keys of a group. */
+  /** Returns the group config keys. */
   public static ConfigTable group() {
     return Group.TABLE;
   }
 
-  /** The keys of a subscription of clients' metrics. */
+  /** Returns the keys of a client metrics subscription. */
   public static ConfigTable clientMetrics() {
     return ClientMetrics.TABLE;
   }
 
-  /** The keys of zoo.cfg, and the system properties of ZooKeeper under their full names. */
+  /** Returns the keys of zoo.cfg, and ZooKeeper's system properties under their full names. */
   public static ConfigTable zoo() {
     return Zoo.TABLE;
   }
 
-  /** The key of that name, or null. */
+  /** Returns the key with this name, or null. */
   public @Nullable ConfigKey find(String name) {
     String line = lines.get(name);
     return line == null ? null : parsed.computeIfAbsent(name, n -> row.read(fields(line)));
   }
 
-  /** The key of that name, which must exist. */
+  /** Returns the key with this name, which must exist. */
   public ConfigKey get(String name) {
     ConfigKey key = find(name);
     if (key == null) {
-      throw new IllegalArgumentException("no such key: " + name);
+      throw new IllegalArgumentException("Unknown config key: " + name);
     }
     return key;
   }
 
-  /** All names, in the order of the table. */
+  /** Returns all key names in table order. */
   public Collection<String> names() {
     return Collections.unmodifiableSet(lines.keySet());
   }
 
-  /** All keys, in the order of the table. */
+  /** Returns all keys in table order. */
   public List<ConfigKey> keys() {
     return lines.keySet().stream().map(this::get).toList();
   }
 
-  /**
-   * The key whose name is nearest to an unknown one, when it is near enough to have been meant;
-   * otherwise null.
-   */
+  /** Returns the known key that an unknown name is probably a misspelling of, or null. */
   public @Nullable String nearest(String unknown) {
     return Spelling.nearest(unknown, lines.keySet());
   }
 
-  // Each table is read when it is first asked for: a ZooKeeper alone never pays for the broker's.
+  // Each table is loaded on first use, so a ZooKeeper-only server never loads the broker's.
   private static final class Broker {
     static final ConfigTable TABLE =
         load(
@@ -142,7 +139,7 @@ public final class ConfigTable {
       if (text.charAt(from) != '#') {
         String name = text.substring(from, text.indexOf(' ', from));
         if (lines.put(name, text.substring(from, end)) != null) {
-          throw new IllegalStateException(resource + ": key twice: " + name);
+          throw new IllegalStateException(resource + ": duplicate key " + name);
         }
       }
     }
@@ -152,7 +149,7 @@ public final class ConfigTable {
   private static String text(String resource) {
     try (InputStream in = ConfigTable.class.getResourceAsStream(resource)) {
       if (in == null) {
-        throw new IllegalStateException("resource missing from the class path: " + resource);
+        throw new IllegalStateException("Resource is missing from the class path: " + resource);
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
@@ -192,6 +189,6 @@ public final class ConfigTable {
         inherits.equals("-") ? List.of() : List.of(inherits.split(",", -1)),
         line,
         keyEffect,
-        meaning.isEmpty() ? "No effect here: " + keyEffect.reason() + "." : meaning);
+        meaning.isEmpty() ? "No effect in Castellan: " + keyEffect.reason() + "." : meaning);
   }
 }

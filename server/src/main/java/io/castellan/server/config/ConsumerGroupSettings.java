@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Consumer groups whose coordinator assigns (KIP-848). What a group may set for itself is read
- * where groups are.
+ * Broker config for consumer groups with server-side assignment (KIP-848). Per-group overrides are
+ * read by the group coordinator.
  *
- * @param served whether there are any
- * @param maxSize the most members of one group
- * @param regexRefreshMs how often the topics of regular expressions are looked up anyway
- * @param assignors "uniform" and "range", the first one for members that ask for none
+ * @param served whether the consumer rebalance protocol is enabled
+ * @param maxSize maximum number of members in a group
+ * @param regexRefreshMs interval at which regex subscriptions are re-resolved
+ * @param assignors "uniform" and/or "range"; the first is the default
  * @param migrationPolicy disabled, upgrade, downgrade or bidirectional
  */
 public record ConsumerGroupSettings(
@@ -28,7 +28,7 @@ public record ConsumerGroupSettings(
   static ConsumerGroupSettings of(Settings settings) {
     GroupBounds.checkInherited("consumer.", settings);
     return new ConsumerGroupSettings(
-        // Stock of this line offers them only when told to; what is new here is on, as in 4.x.
+        // Apache Kafka 3.9 disables the protocol by default. Castellan enables it, as 4.x does.
         !settings.isSet(PROTOCOLS) || settings.getList(PROTOCOLS).contains("consumer"),
         settings.getInt("group.consumer.max.size"),
         settings.getInt("group.consumer.regex.refresh.interval.ms"),
@@ -46,11 +46,15 @@ public record ConsumerGroupSettings(
         case "range", STOCK_PACKAGE + "RangeAssignor" -> known.add("range");
         default ->
             throw new ConfigException(
-                ASSIGNORS + ": " + name + " (expected: uniform or range, which are built in)");
+                ASSIGNORS
+                    + ": "
+                    + name
+                    + " is not supported. Use the built-in assignors uniform or range");
       }
     }
     if (known.isEmpty()) {
-      throw new ConfigException(ASSIGNORS + ": empty (expected: uniform, range or both)");
+      throw new ConfigException(
+          ASSIGNORS + ": the list is empty. Set it to uniform, range or both");
     }
     return known;
   }

@@ -3,18 +3,18 @@ package io.castellan.server.config;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the controller goes by.
+ * The controller's config.
  *
- * @param interBrokerVersion the release whose brokers can read what this one writes into ZooKeeper,
- *     such as {@code 2.8} or {@code 3.4-IV0}
- * @param uncleanElection whether a topic without a setting of its own would rather lose records
- *     than wait for a replica in sync
- * @param socketTimeoutMs how long another broker may take to answer the controller
- * @param connectTimeoutMs how long a connection to another broker may take to be made
- * @param autoRebalance whether preferred leaders are given their partitions back by and by
- * @param imbalancePercentage how many of the partitions that a broker should lead others may
- * @param imbalanceCheckMs how often that is looked at
- * @param shutdown how a broker takes its leave
+ * @param interBrokerVersion the release that must be able to read what this broker writes to
+ *     ZooKeeper, such as {@code 2.8} or {@code 3.4-IV0}
+ * @param uncleanElection whether unclean leader election is enabled for topics without an override
+ * @param socketTimeoutMs timeout for a broker's response to the controller
+ * @param connectTimeoutMs timeout for connecting to a broker
+ * @param autoRebalance whether leadership is periodically moved back to the preferred replicas
+ * @param imbalancePercentage the percentage of a broker's preferred partitions that other brokers
+ *     may lead
+ * @param imbalanceCheckMs interval between leader imbalance checks
+ * @param shutdown the controlled shutdown config
  */
 public record ControllerSettings(
     String interBrokerVersion,
@@ -27,11 +27,11 @@ public record ControllerSettings(
     Shutdown shutdown) {
 
   /**
-   * How a broker takes its leave of the controller.
+   * The controlled shutdown config.
    *
-   * @param enabled whether others are to lead what it leads before it stops
-   * @param attempts how often that is tried
-   * @param backoffMs how long after each
+   * @param enabled whether leadership is moved to other brokers before this one stops
+   * @param attempts the maximum number of attempts
+   * @param backoffMs the delay between attempts
    */
   public record Shutdown(boolean enabled, int attempts, long backoffMs) {}
 

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps an existing installation on its data directories, broker id and chroot.
  *
- * <p>Apache's servers read a file literally: a trailing comment becomes part of a directory name,
- * and a key behind a byte order mark is not set. Where the literal reading already holds data, it
- * stays in force, with a warning. Nothing on disk is examined where the two readings agree.
+ * <p>Apache's servers read a config file literally: a trailing comment becomes part of a directory
+ * name, and a key after a byte order mark is not set. If the literal reading already points to
+ * data, it stays in effect with a warning. The disk is not examined when the literal and the
+ * intended reading agree.
  */
 final class DataLocations {
   private static final String DATA_DIR = "dataDir";
@@ -42,7 +43,7 @@ final class DataLocations {
   }
 
   /**
-   * Settles {@code dataDir} and {@code dataLogDir} in the values of a zoo.cfg.
+   * Chooses the effective {@code dataDir} and {@code dataLogDir} of a zoo.cfg.
    *
    * @throws ConfigException for an ambiguous path that does not exist yet
    */
@@ -73,7 +74,7 @@ final class DataLocations {
   }
 
   /**
-   * Settles the log directories and the broker id in the values of a server.properties.
+   * Chooses the effective log directories and broker id of a server.properties.
    *
    * @throws ConfigException for an ambiguous path that does not exist yet
    */
@@ -82,8 +83,8 @@ final class DataLocations {
     Map<String, String> literal = resolved(file.literal());
     String key = intended.containsKey(LOG_DIRS) ? LOG_DIRS : LOG_DIR;
     List<Path> dirs = paths(logDirs(intended));
-    // Without zookeeper.connect no broker ever ran on the literal reading, and what lies in the
-    // directory that it falls back to belongs to someone else.
+    // Without zookeeper.connect, no broker can have run on the literal reading, so any data in its
+    // default log directory belongs to another broker.
     boolean couldStart = literal.containsKey(CONNECT);
     boolean inUse = false;
     for (String name : logDirs(literal)) {
@@ -106,7 +107,10 @@ final class DataLocations {
     }
   }
 
-  /** The chroot that Apache Kafka reads, if it is not the intended one; else null. */
+  /**
+   * Returns the chroot that Apache Kafka would read if it differs from the intended one, otherwise
+   * null.
+   */
   static @Nullable String literalChroot(ConfigFile file) {
     String literal = file.literal().get(CONNECT);
     if (literal == null || literal.equals(file.values().get(CONNECT))) {
@@ -122,9 +126,9 @@ final class DataLocations {
   }
 
   /**
-   * Whether a broker could connect with this text. If not, no broker ever used its chroot, and a
-   * cluster there is another one: {@code zk:2181 # not /kafka}. An invalid port stops the start; a
-   * host that does not resolve is skipped.
+   * Returns whether a broker could connect with this string. If not, no broker ever used its
+   * chroot, and a cluster under that chroot is a different one, as with {@code zk:2181 # not
+   * /kafka}. An invalid port prevents startup; a host that does not resolve is skipped.
    */
   private static boolean hasUsableServer(String connect) {
     boolean usable = false;
@@ -158,7 +162,7 @@ final class DataLocations {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      return; // neither reading matches the directories, which the start reports
+      return; // neither reading matches the directories, which is reported later in startup
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
     file.warn(
@@ -177,7 +181,10 @@ final class DataLocations {
     }
   }
 
-  /** Whether a directory that the file does not name, such as the default one, is this broker's. */
+  /**
+   * Returns whether a directory that the file does not name, such as the default one, belongs to
+   * this broker.
+   */
   private static boolean isOwn(Path dir, Map<String, String> literal, List<Path> intended) {
     String id = brokerId(literal);
     String storedId = stored(List.of(dir), BROKER_ID);
@@ -201,7 +208,7 @@ final class DataLocations {
             + "\" instead, stop the server and move the data there before you edit this line");
   }
 
-  /** Refuses a name that cannot be used, and an ambiguous one unless it is already in use. */
+  /** Rejects an invalid path, and an ambiguous one unless it is already in use. */
   private static void check(
       ConfigFile file, String key, List<String> names, Predicate<Path> holdsData) {
     for (String name : names) {
@@ -227,8 +234,8 @@ final class DataLocations {
   }
 
   /**
-   * In an ASCII locale a literal name with other characters cannot be opened. If a directory may
-   * have that name, starting without it could hide its data.
+   * Rejects a non-ASCII literal name that the locale cannot encode if such a directory may exist,
+   * because starting without it could hide its data.
    */
   private static void refuseIfUnreachable(ConfigFile file, String key, String literal) {
     try {
@@ -249,8 +256,9 @@ final class DataLocations {
   }
 
   /**
-   * In an ASCII locale, {@code java.io.File} writes each other character of a name as {@code ?}.
-   * Returns that name if Apache ZooKeeper has stored files there and not under the literal name.
+   * In an ASCII locale, {@code java.io.File} writes each non-ASCII character of a name as {@code
+   * ?}. Returns that name if Apache ZooKeeper has stored files there and not under the literal
+   * name.
    */
   private static String nameOnDisk(String literal) {
     String ascii = new String(literal.getBytes(US_ASCII), US_ASCII);
@@ -282,7 +290,7 @@ final class DataLocations {
     }
   }
 
-  /** A key of the first meta.properties that has it. */
+  /** Returns a value from the first meta.properties that has the key, or null. */
   static @Nullable String stored(List<Path> dirs, String key) {
     for (Path dir : dirs) {
       Path meta = dir.resolve(META_FILE);
@@ -314,11 +322,11 @@ final class DataLocations {
     try {
       return ConfigProviders.resolve(values, System.getenv());
     } catch (ConfigException e) {
-      return values; // reported when the values in force are resolved
+      return values; // reported when the effective values are resolved
     }
   }
 
-  /** Those of the names that are valid paths. */
+  /** Converts names to paths, skipping invalid ones. */
   private static List<Path> paths(List<String> names) {
     List<Path> paths = new ArrayList<>();
     for (String name : names) {

@@ -1,13 +1,13 @@
 package io.castellan.server.config;
 
 /**
- * What a broker allows of topics for records that share groups give up (KIP-1191).
+ * Broker config for the dead-letter topics of share groups (KIP-1191).
  *
- * @param prefix of the names of all such topics
- * @param creates whether those are created that are not there
+ * @param prefix the required prefix of a dead-letter topic's name
+ * @param creates whether missing dead-letter topics are created automatically
  */
 public record DeadLetterSettings(String prefix, boolean creates) {
-  /** As they stand now: both may change while the broker runs. */
+  /** Reads the current values. Both keys can be updated dynamically. */
   public static DeadLetterSettings of(Settings settings) {
     return new DeadLetterSettings(
         settings.getText("errors.deadletterqueue.topic.name.prefix"),

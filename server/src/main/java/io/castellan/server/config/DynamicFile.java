@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second file of a zoo.cfg of 3.5 and later, {@code dynamicConfigFile}: the lines about the
- * ensemble, which servers write themselves when it changes.
+ * The {@code dynamicConfigFile} of ZooKeeper 3.5 and later, which holds the ensemble membership and
+ * is rewritten by the servers on reconfig.
  *
- * <p>The version of what is in it stands in its name, {@code zoo.cfg.dynamic.100000000}. What was
- * proposed and not yet decided when the server ended is in a third one, {@code
+ * <p>The config version is part of the file name, as in {@code zoo.cfg.dynamic.100000000}. A config
+ * that was proposed but not yet committed when the server stopped is in {@code
  * zoo.cfg.dynamic.next}.
  */
 public final class DynamicFile {
@@ -24,44 +24,47 @@ public final class DynamicFile {
   private DynamicFile() {}
 
   /**
-   * What the files say.
+   * The membership read from the config files.
    *
-   * @param membership the configuration in force; without servers for one that is always alone
-   * @param proposed the one that was only proposed, or null
+   * @param membership the current config; it has no servers for a standalone server
+   * @param proposed the proposed but uncommitted config, or null
    */
   public record Found(Membership membership, @Nullable Membership proposed) {
-    /** Whether these servers are among what was found, under whatever version. */
+    /**
+     * Returns whether the current or the proposed config has the same servers, ignoring the
+     * version.
+     */
     public boolean has(Membership other) {
       return membership.isLike(other) || (proposed != null && proposed.isLike(other));
     }
   }
 
   /**
-   * What a server would find if it started now.
+   * Reads the membership that a server would use if it started now.
    *
-   * @throws ConfigException if it could not
+   * @throws ConfigException if the files are invalid
    */
   public static Found find(Path zooCfg) {
     return find(zooCfg, ConfigFile.ofZooKeeper(zooCfg));
   }
 
   /**
-   * The file for a version of the configuration.
+   * Returns the path of the dynamic file for a config version.
    *
-   * @param zooCfg the file that is to name it
+   * @param zooCfg the static config file that will refer to it
    */
   public static Path of(Path zooCfg, long version) {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic." + Long.toHexString(version));
   }
 
-  /** The file for a configuration that is proposed. */
+  /** Returns the path of the file for a proposed config. */
   public static Path next(Path zooCfg) {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic.next");
   }
 
   /**
-   * Edits a zoo.cfg so that it names a dynamic file. The lines about the ensemble are removed; all
-   * others keep their bytes, comments included. (Apache ZooKeeper rewrites them.)
+   * Edits a zoo.cfg so that it refers to a dynamic file. The membership lines are removed, and all
+   * other lines are kept byte for byte, including comments. (Apache ZooKeeper rewrites them.)
    *
    * @param zooCfg the contents of the file
    * @param portInLine whether to remove the client port too, because the server line has it
@@ -86,7 +89,7 @@ public final class DynamicFile {
     return text.encode(kept);
   }
 
-  /** In ASCII, which every reader decodes alike. */
+  /** Escapes a path to ASCII, which every reader decodes the same way. */
   private static String escaped(Path file) {
     StringBuilder escaped = new StringBuilder();
     String name = file.toString().replace(file.getFileSystem().getSeparator(), "/");
@@ -101,7 +104,7 @@ public final class DynamicFile {
     return escaped.toString();
   }
 
-  /** Whether a line of zoo.cfg goes when a dynamic file takes its place. */
+  /** Returns whether a key is removed from zoo.cfg when a dynamic file is introduced. */
   private static boolean replaces(String key) {
     return Membership.isKeyOfEnsemble(key) || key.equals(KEY) || key.equals("peerType");
   }
@@ -115,7 +118,9 @@ public final class DynamicFile {
     for (String key : entries.keySet()) {
       if (Membership.isKeyOfEnsemble(key)) {
         throw new ConfigException(
-            key + ": beside dynamicConfigFile (expected: in " + named.trim() + ")");
+            key
+                + " cannot be set together with dynamicConfigFile. Move the line to "
+                + named.trim());
       }
     }
     Path file = Path.of(named.trim());
@@ -129,7 +134,10 @@ public final class DynamicFile {
     Map<String, String> lines = source.values();
     Membership.onlyLinesOfEnsembles(lines.keySet());
     if (lines.containsKey(VERSION)) {
-      throw new ConfigException(file + ": version (expected: in the name of the file)");
+      throw new ConfigException(
+          file
+              + ": a dynamic config file must not have a version line, because the version is part"
+              + " of its name. Remove the line");
     }
     return Membership.of(lines).at(versionOf(file.getFileName().toString()));
   }
@@ -137,7 +145,7 @@ public final class DynamicFile {
   private static @Nullable Membership proposal(Path file, ConfigFile namedBy) {
     try {
       String text = Files.readString(file);
-      if (text.trim().isEmpty()) { // zero bytes count as blank
+      if (text.trim().isEmpty()) { // NUL bytes count as blank
         namedBy.addWarning(
             file
                 + ": the proposed ensemble configuration is empty or zeroed and is ignored. The"
@@ -154,7 +162,7 @@ public final class DynamicFile {
     try {
       return Long.parseLong(name.substring(name.lastIndexOf('.') + 1), 16);
     } catch (NumberFormatException e) {
-      return 0; // a file by the operator's hand
+      return 0; // a hand-written file has no version
     }
   }
 }

@@ -7,10 +7,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of a broker's keys act when the cluster changes them while it runs (KIP-226): those that
- * topics and groups inherit, how logs are compacted, the limits of connections, the listeners and
- * how they are secured, and a few more. Every other key that Apache Kafka lets change at run time
- * is accepted too, and has no effect.
+ * Defines which broker keys take effect when they are updated dynamically (KIP-226): topic and
+ * group defaults, log cleaner config, connection limits, listeners and their security config, and a
+ * few more. Every other key that is dynamic in Apache Kafka is accepted too, but has no effect.
  */
 public final class DynamicKeys {
   private static final List<String> OF_CONNECTIONS =
@@ -36,14 +35,14 @@ public final class DynamicKeys {
   /** Sizes a thread pool that Castellan does not have, for all listeners or for one. */
   private static final String NETWORK_THREADS = "num.network.threads";
 
-  /** Read-only in Apache Kafka 3.9, whose view the table gives, and dynamic since 4.0. */
+  /** Read-only in Apache Kafka 3.9, which the key table follows, and dynamic since 4.0. */
   private static final Set<String> DYNAMIC_SINCE_4 =
       Set.of(
           "remote.log.manager.copier.thread.pool.size",
           "remote.log.manager.expiration.thread.pool.size",
           "remote.log.reader.threads");
 
-  /** Only as those of a listener, since brokers differ in them. */
+  /** Key store and trust store keys, which can be updated only with a listener prefix. */
   private static final Set<String> OF_STORES =
       Set.of(
           "ssl.key.password",
@@ -78,15 +77,15 @@ public final class DynamicKeys {
     acting.add("errors.deadletterqueue.auto.create.topics.enable");
     acting.add("errors.deadletterqueue.topic.name.prefix");
     acting.add("num.replica.fetchers");
-    acting.add("num.recovery.threads.per.data.dir"); // which is done at the next start
+    acting.add("num.recovery.threads.per.data.dir"); // applies at the next startup
     acting.add("transaction.partition.verification.enable");
     return Set.copyOf(acting);
   }
 
   /**
-   * Whether a key can be set in server.properties only. Like Apache Kafka, this accepts unknown
-   * keys and any key with a listener prefix. The authorizer's keys are refused, because they would
-   * be stored and never enforced.
+   * Returns whether a key can only be set in server.properties. Like Apache Kafka, this accepts
+   * unknown keys and any key with a listener prefix. The authorizer's keys are read-only, because
+   * they would be stored but never enforced.
    */
   public static boolean isReadOnly(String name) {
     ConfigKey key = ConfigTable.broker().find(name);
@@ -95,7 +94,10 @@ public final class DynamicKeys {
         : key.isReadOnly() && !DYNAMIC_SINCE_4.contains(name);
   }
 
-  /** Why a dynamic value of a key changes nothing; null if it acts or the key is unknown. */
+  /**
+   * Returns why a dynamic value for this key has no effect, or null if it takes effect or the key
+   * is unknown.
+   */
   public static @Nullable String whyWithoutEffect(String name) {
     if (isReadOnly(name)) {
       return "it can only be set in server.properties";
@@ -113,7 +115,9 @@ public final class DynamicKeys {
     return name.equals(key.name()) ? null : KeyEffect.NOT_BY_LISTENER.reason();
   }
 
-  /** Whether a known key, be it one listener's, acts at once when it is set for a broker. */
+  /**
+   * Returns whether a known key, with or without a listener prefix, takes effect without a restart.
+   */
   public static boolean acts(String name) {
     if (ListenerKeys.isLoginOfNone(name)) {
       return false;
@@ -124,7 +128,7 @@ public final class DynamicKeys {
         : OF_LISTENERS.contains(key) || securesListeners(key);
   }
 
-  /** The addresses of listeners, and how those are secured that open from now on. */
+  /** Matches the listener addresses and the security config for listeners that are opened later. */
   private static boolean differsByBroker(String key) {
     ConfigKey known = ConfigTable.broker().find(key);
     return known != null
@@ -132,24 +136,27 @@ public final class DynamicKeys {
         && known.effect() == KeyEffect.OBEYED;
   }
 
-  /** Key stores at once, and the others for a listener that opens from now on. */
+  /**
+   * Matches listener security keys. Key stores apply immediately, the others only to listeners that
+   * are opened later.
+   */
   private static boolean securesListeners(String key) {
     ConfigKey known = ConfigTable.broker().find(key);
     return known != null && known.effect() == KeyEffect.OBEYED && ListenerKeys.isOfListeners(key);
   }
 
-  /** Whether one listener's key acts though the listener is open already. */
+  /** Returns whether a per-listener key takes effect on a listener that is already open. */
   static boolean actsOnOpenListeners(String name) {
     String key = Settings.withoutListener(name);
     return OF_LISTENERS.contains(key) || OF_STORES.contains(key) || key.equals(NETWORK_THREADS);
   }
 
-  /** Whether a key says where the broker listens, or how one listener or all are secured. */
+  /** Returns whether a key configures the addresses or the security of listeners. */
   static boolean isOfListeners(String name) {
     return name.startsWith(Settings.LISTENER_PREFIX) || differsByBroker(name);
   }
 
-  /** Whether a key may be set for single brokers only, since they differ in it. */
+  /** Returns whether a key can only be set per broker, and not as a cluster-wide default. */
   public static boolean isOfOneBroker(String name) {
     ConfigKey key = ConfigTable.broker().find(name);
     if (key != null) {
@@ -159,7 +166,10 @@ public final class DynamicKeys {
     return isOfListeners(name) && !OF_LISTENERS.contains(plain) && !plain.equals(NETWORK_THREADS);
   }
 
-  /** Whether a key says where the keys and certificates of TLS are, of one listener or of all. */
+  /**
+   * Returns whether a key configures a TLS key store or trust store, with or without a listener
+   * prefix.
+   */
   public static boolean isOfStores(String name) {
     return OF_STORES.contains(Settings.withoutListener(name));
   }

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The listeners of a broker as server.properties names them and, above it, what ZooKeeper keeps for
- * this broker alone; and which changes of them need no restart, as in stock (KIP-226).
+ * Combines the listeners in server.properties with this broker's dynamic config, and validates
+ * which changes are possible without a restart, as Apache Kafka does (KIP-226).
  */
 public final class DynamicListeners {
   private static final Set<String> ADDRESSES =
@@ -19,10 +19,10 @@ public final class DynamicListeners {
   private DynamicListeners() {}
 
   /**
-   * The listeners that count.
+   * Returns the effective listeners.
    *
-   * @param own what ZooKeeper keeps for this broker, its passwords readable
-   * @throws ConfigException in one line that names the key
+   * @param own this broker's dynamic config, with passwords decrypted
+   * @throws ConfigException with a one-line message that names the key
    */
   public static ListenerSettings of(Settings file, Map<String, String> own) {
     Settings merged = merged(file, own);
@@ -37,7 +37,9 @@ public final class DynamicListeners {
     return Settings.of(file.table(), merged);
   }
 
-  /** Those settings of a broker that concern its listeners, or say where their values stand. */
+  /**
+   * Returns the entries of a broker's dynamic config that concern listeners or config providers.
+   */
   public static Map<String, String> concerning(Map<String, String> own) {
     Map<String, String> concerning = new TreeMap<>(own);
     concerning
@@ -46,7 +48,10 @@ public final class DynamicListeners {
     return concerning;
   }
 
-  /** The same settings, with the listeners where server.properties has them. */
+  /**
+   * Returns the entries without the listener address keys, so that those of server.properties
+   * apply.
+   */
   public static Map<String, String> withoutAddresses(Map<String, String> own) {
     Map<String, String> others = new TreeMap<>(own);
     others.keySet().removeAll(ADDRESSES);
@@ -54,12 +59,11 @@ public final class DynamicListeners {
   }
 
   /**
-   * The listeners after a change while the broker runs.
+   * Validates a dynamic update and returns the resulting listeners.
    *
-   * @param before what ZooKeeper kept for this broker, its passwords readable
-   * @param after what it is to keep
-   * @throws ConfigException in one line that names the key, when that cannot be, or not without a
-   *     restart
+   * @param before this broker's current dynamic config, with passwords decrypted
+   * @param after its dynamic config after the update
+   * @throws ConfigException naming the key, if the update is invalid or needs a restart
    */
   public static ListenerSettings changed(
       Settings file, Map<String, String> before, Map<String, String> after) {
@@ -84,19 +88,19 @@ public final class DynamicListeners {
     return addresses;
   }
 
-  /** What cannot be used has changed nothing. */
+  /** Returns the listeners currently in effect. Invalid dynamic values were never applied. */
   private static ListenerSettings inForce(Settings file, Map<String, String> own) {
     for (Map<String, String> some : List.of(own, withoutAddresses(own))) {
       try {
         return ListenerSettings.of(merged(file, some));
       } catch (ConfigException unusable) {
-        // less of it, then
+        // retry with fewer dynamic values
       }
     }
     return ListenerSettings.of(file);
   }
 
-  /** Who is connected has been told how to speak. */
+  /** An open listener must keep its protocol, because connected clients are using it. */
   private static void checkProtocol(
       String listener, Map<String, String> now, Map<String, String> then) {
     if (!Objects.equals(now.get(listener), then.get(listener))) {
@@ -105,15 +109,15 @@ public final class DynamicListeners {
               + listener
               + ":"
               + then.get(listener)
-              + " (expected: "
+              + " cannot be applied while the listener is open with protocol "
               + now.get(listener)
-              + ", as long as the listener is open; another one may have another)");
+              + ". Add a new listener for the other protocol instead");
     }
   }
 
   /**
-   * Of a listener that is open, only key stores and limits change. The rest may be set for the next
-   * start, but not along with addresses, which act at once.
+   * Only the key stores and limits of an open listener can change. Its other keys may be set for
+   * the next restart, but not together with address changes, which apply immediately.
    */
   private static void checkKeys(
       String listener, Map<String, String> before, Map<String, String> after) {
@@ -128,8 +132,8 @@ public final class DynamicListeners {
     if (!names.isEmpty()) {
       throw new ConfigException(
           String.join(", ", names)
-              + ": cannot change along with listeners while this one is open (expected: to be set"
-              + " alone, for the next start)");
+              + ": cannot be changed together with the listener addresses while the listener is"
+              + " open. Change it in a separate request; it applies after a restart");
     }
   }
 }

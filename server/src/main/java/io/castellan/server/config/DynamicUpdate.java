@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Apache Kafka's rules for dynamic updates that involve the current value or another key. They also
- * apply to keys without effect here, because Apache brokers in the same cluster read the same
- * values.
+ * Applies Apache Kafka's rules for dynamic updates that depend on the current value or on another
+ * key. They also apply to keys that have no effect in Castellan, because Apache brokers in the same
+ * cluster read the same values.
  */
 public final class DynamicUpdate {
   private static final List<String> THREAD_COUNTS =
@@ -27,9 +27,9 @@ public final class DynamicUpdate {
   private DynamicUpdate() {}
 
   /**
-   * Validates a change of the effective settings.
+   * Validates a change of the effective config.
    *
-   * @throws ConfigException in Apache Kafka's words
+   * @throws ConfigException with Apache Kafka's wording
    */
   public static void check(Settings before, Settings after) {
     for (String key : THREAD_COUNTS) {

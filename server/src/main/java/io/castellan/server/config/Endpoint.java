@@ -7,12 +7,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One listener of a broker: {@code NAME://host:port}.
+ * The address of one broker listener, {@code NAME://host:port}.
  *
- * @param name in upper case
- * @param host empty for all interfaces (listening) or for this machine's canonical name
- *     (advertised)
- * @param port 0 for any free one
+ * @param name the listener name in upper case
+ * @param host empty to bind all interfaces, or to advertise this machine's canonical host name
+ * @param port 0 to pick a free port
  */
 public record Endpoint(String name, String host, int port) {
   private static final Pattern SHAPE =
@@ -23,11 +22,12 @@ public record Endpoint(String name, String host, int port) {
     for (String text : texts) {
       Matcher matcher = SHAPE.matcher(text);
       if (!matcher.matches()) {
-        throw new ConfigException(key + ": " + text + " (expected: NAME://host:port)");
+        throw new ConfigException(key + ": " + text + " is not in the format NAME://host:port");
       }
       int port = Integer.parseInt(matcher.group(3));
       if (port < 0 || port > 65535) {
-        throw new ConfigException(key + ": " + text + " (expected: a port from 0 to 65535)");
+        throw new ConfigException(
+            key + ": " + text + " has an invalid port. Use a port from 0 to 65535");
       }
       endpoints.add(
           new Endpoint(matcher.group(1).toUpperCase(Locale.ROOT), matcher.group(2), port));
@@ -39,7 +39,7 @@ public record Endpoint(String name, String host, int port) {
     return host.indexOf(':') >= 0;
   }
 
-  /** {@code NAME://host:port}, the host in brackets when it is an IPv6 address. */
+  /** Returns {@code NAME://host:port}, with an IPv6 address in brackets. */
   @Override
   public String toString() {
     return name + "://" + (isIpv6() ? "[" + host + "]" : host) + ":" + port;

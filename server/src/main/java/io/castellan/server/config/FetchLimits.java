@@ -3,12 +3,12 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits of reading.
+ * Limits on fetch requests.
  *
- * @param maxBytes the most bytes that one Fetch answers, beyond the first batch
- * @param sessionSlots how many fetch sessions are kept (KIP-227)
- * @param backfillPercent how much of an event loop's time goes to sending consumers what comes from
- *     the disk, while others on that loop read what has just been written; 1 to 100
+ * @param maxBytes maximum size of a Fetch response, except that the first batch is always returned
+ * @param sessionSlots the number of cached fetch sessions (KIP-227)
+ * @param backfillPercent the share of an event loop's time, 1 to 100, spent sending data from disk
+ *     to lagging consumers while other consumers on that loop read recent data
  */
 public record FetchLimits(int maxBytes, int sessionSlots, int backfillPercent) {
   private static final String BACKFILL = "castellan.backfill.percent";
@@ -21,16 +21,13 @@ public record FetchLimits(int maxBytes, int sessionSlots, int backfillPercent) {
         backfillPercent(System.getProperty(BACKFILL)));
   }
 
-  /**
-   * @param asked what the system property says
-   */
+  /** Parses the system property's value, which is null if it is not set. */
   static int backfillPercent(@Nullable String asked) {
     if (asked == null) {
       return USUAL_BACKFILL_PERCENT;
     }
     if (!asked.matches("100|[1-9][0-9]?")) {
-      throw new ConfigException(
-          "-D" + BACKFILL + ": " + asked + " (expected: a number from 1 to 100)");
+      throw new ConfigException("-D" + BACKFILL + ": " + asked + " is not a number from 1 to 100");
     }
     return Integer.parseInt(asked);
   }

@@ -5,21 +5,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Classes of the operator's own that stock would load, and that say what clients may do. Passed
- * over they would be guard rails that are missing without anybody noticing, broker by broker while
- * a cluster moves over; so a broker does not start with them.
+ * Rejects custom plugin classes that restrict what clients may do. Castellan cannot load them, and
+ * ignoring them would silently remove those restrictions as a cluster migrates broker by broker, so
+ * the broker refuses to start.
  */
 final class ForeignClasses {
-  /** What they decide on, by the keys that name them. */
+  /** The consequence of ignoring each key, for the error message. */
   private static final Map<String, String> GUARDS =
       new TreeMap<>(
           Map.of(
-              "alter.config.policy.class.name", "any setting would be let through",
-              "client.quota.callback.class", "clients would have other limits",
-              "create.topic.policy.class.name", "any topic would be let through",
-              "principal.builder.class", "clients would have other names, and others' rights"));
+              "alter.config.policy.class.name", "allow any config change",
+              "client.quota.callback.class", "change client quotas",
+              "create.topic.policy.class.name", "allow any topic to be created",
+              "principal.builder.class", "change client principals and their permissions"));
 
-  /** What stock does without any, by its names then and now. */
+  /** Apache Kafka's default principal builder, under its current and its former name. */
   private static final List<String> STOCK =
       List.of(
           "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
@@ -28,9 +28,10 @@ final class ForeignClasses {
   private ForeignClasses() {}
 
   /**
-   * Fails if the settings name one, for the whole broker or for one listener.
+   * Fails if the config names such a class, for the whole broker or for one listener.
    *
-   * @throws ConfigException in one line that says what would be without it
+   * @throws ConfigException with a one-line message that states the consequence of ignoring the
+   *     class
    */
   static void refuse(Settings settings) {
     settings
@@ -43,10 +44,10 @@ final class ForeignClasses {
                     name
                         + ": "
                         + text
-                        + " (expected: unset; classes written for stock cannot be loaded, and"
-                        + " without it "
+                        + " is not supported. Castellan cannot load Apache Kafka plugins, and"
+                        + " ignoring this one would "
                         + without
-                        + ")");
+                        + ". Remove the key to run without it");
               }
             });
   }

@@ -4,19 +4,20 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Which four-letter words are answered (ZOOKEEPER-2693), and how.
+ * The four-letter words that the server executes (ZOOKEEPER-2693), and their output format.
  *
- * @param texts in whose words ({@code castellan.4lw.texts})
- * @param all whether every word is answered, but for those in {@code words}; otherwise only those
+ * @param texts the ZooKeeper release whose output is imitated ({@code castellan.4lw.texts})
+ * @param all if true, all commands except those in {@code words} are allowed; otherwise only those
+ *     are
  */
 public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> words) {
   private static final String WHITELIST = "zookeeper.4lw.commands.whitelist";
   private static final String TEXTS = "zookeeper.castellan.4lw.texts";
 
-  /** The two that 3.4 answers only when it is told to: they walk through every watch. */
+  /** ZooKeeper 3.4 allows these two only if whitelisted, because they iterate over every watch. */
   private static final Set<String> NOT_IN_3_4 = Set.of("wchp", "wchc");
 
-  /** Whether this word is answered. */
+  /** Returns whether this command is allowed. */
   public boolean allows(String word) {
     return all != words.contains(word);
   }
@@ -33,7 +34,7 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
       }
     }
     if (settings.getBoolean("readonlymode.enabled")) {
-      words.add("isro"); // by it clients find out which servers may write
+      words.add("isro"); // clients use it to find read-write servers
     }
     return words.contains("*")
         ? new FourLetterWhitelist(texts, true, Set.of())

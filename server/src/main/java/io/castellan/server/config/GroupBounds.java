@@ -3,20 +3,24 @@ package io.castellan.server.config;
 import java.util.Map;
 
 /**
- * Between which values a group may set one of its keys; the broker's own value, which the others
- * inherit, has to lie there, too.
+ * The range that the broker allows for one group config key. The broker's own value, which groups
+ * inherit, must also be in this range.
  *
- * @param minKey the broker's key that has the lowest value, which is {@link Integer#MIN_VALUE} if
- *     there is no such key
- * @param maxKey the one that has the highest, {@link Integer#MAX_VALUE} if there is none
+ * @param minKey the broker key for the minimum, which is {@link Integer#MIN_VALUE} if that key does
+ *     not exist
+ * @param maxKey the broker key for the maximum, which is {@link Integer#MAX_VALUE} if that key does
+ *     not exist
  */
 record GroupBounds(String minKey, int min, String maxKey, int max) {
 
-  /** {@code consumer.session.timeout.ms} lies within {@code group.consumer.min.session.…}. */
+  /**
+   * Returns a key's bounds. For example, {@code consumer.session.timeout.ms} is bounded by {@code
+   * group.consumer.min.session.timeout.ms} and the matching maximum.
+   */
   static GroupBounds of(String name, Settings broker) {
     int dot = name.indexOf('.') + 1;
     String kind = "group." + name.substring(0, dot);
-    // Two have their bounds under names that are not made by the rule.
+    // Two keys have bounds whose names omit "num.".
     String rest = name.substring(dot).replace("num.", "");
     String minKey = kind + "min." + rest;
     String maxKey = kind + "max." + rest;
@@ -31,7 +35,10 @@ record GroupBounds(String minKey, int min, String maxKey, int max) {
     return broker.table().find(name) == null ? otherwise : broker.getInt(name);
   }
 
-  /** Whether a key has such bounds: those of numbers that groups inherit from the broker. */
+  /**
+   * Returns whether a key has bounds, which is true of the integer keys that groups inherit from
+   * the broker.
+   */
   static boolean hold(ConfigKey key) {
     return key.type() == ValueType.INT && !key.inherits().isEmpty();
   }
@@ -41,10 +48,10 @@ record GroupBounds(String minKey, int min, String maxKey, int max) {
   }
 
   /**
-   * Looks at what the groups of a kind inherit.
+   * Validates the broker values that groups of one type inherit.
    *
-   * @param kind as their keys begin, such as {@code consumer.}
-   * @throws ConfigException naming the broker's keys that do not go together
+   * @param kind the prefix of that type's keys, such as {@code consumer.}
+   * @throws ConfigException naming the broker keys that conflict
    */
   static void checkInherited(String kind, Settings broker) {
     Settings inherited = GroupConfig.settings(Map.of(), broker);
@@ -70,6 +77,6 @@ record GroupBounds(String minKey, int min, String maxKey, int max) {
 
   private static ConfigException refused(String name, int value, String expected, int bound) {
     return new ConfigException(
-        name + ": " + value + " (expected: " + expected + ", " + bound + ")");
+        name + ": " + value + " is out of range. It must be " + expected + " (" + bound + ")");
   }
 }

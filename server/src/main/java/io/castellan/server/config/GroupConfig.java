@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a group may set for itself, within the bounds that the broker sets for all. */
+/** Resolves and validates per-group config overrides against the bounds that the broker sets. */
 public final class GroupConfig {
-  /** Kinds of groups, as their keys begin. */
+  /** The key prefix of each group type. */
   private static final List<String> KINDS = List.of("consumer.", "share.", "streams.");
 
   private static final String BY_DURATION = "by_duration:";
@@ -18,11 +18,11 @@ public final class GroupConfig {
   private GroupConfig() {}
 
   /**
-   * A group's settings above what it inherits.
+   * Returns a group's effective config.
    *
-   * @param overrides the group's own, as they stand in its znode
-   * @param broker the settings of the broker that the rest is inherited from
-   * @throws ConfigException naming key, value and expectation, or the unknown key
+   * @param overrides the group's overrides, as stored in its znode
+   * @param broker the broker config that supplies the defaults
+   * @throws ConfigException naming the unknown key, or the key and its invalid value
    */
   public static Settings settings(Map<String, String> overrides, Settings broker) {
     for (String name : overrides.keySet()) {
@@ -33,7 +33,10 @@ public final class GroupConfig {
     return Settings.of(ConfigTable.group(), overrides, key -> inherited(key, broker));
   }
 
-  /** What the broker sets; else the default of groups, which is 4.x's where a broker's is 3.9's. */
+  /**
+   * Returns the broker's value if it is set. Otherwise returns the group key's default, which
+   * follows Apache Kafka 4.x while the broker key's follows 3.9.
+   */
   private static @Nullable String inherited(ConfigKey key, Settings broker) {
     return key.inherits().stream().anyMatch(broker::isSet)
         ? TopicConfig.inherited(key, broker)
@@ -41,9 +44,9 @@ public final class GroupConfig {
   }
 
   /**
-   * Looks at what a group wants to set.
+   * Validates a group's overrides.
    *
-   * @throws ConfigException in stock's words
+   * @throws ConfigException with Apache Kafka's wording
    */
   public static void check(Map<String, String> overrides, Settings broker) {
     Settings group = settings(overrides, broker);
@@ -102,7 +105,7 @@ public final class GroupConfig {
       }
     }
     if (!known) {
-      // Stock says it twice.
+      // Apache Kafka's message repeats the key and value too.
       throw ConfigException.invalid(
           "share.auto.offset.reset",
           reset,

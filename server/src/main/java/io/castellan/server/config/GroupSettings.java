@@ -1,13 +1,13 @@
 package io.castellan.server.config;
 
 /**
- * Limits of classic consumer groups.
+ * Limits for classic consumer groups.
  *
- * @param minSessionTimeoutMs the shortest session timeout that a member may ask for
- * @param maxSessionTimeoutMs the longest
+ * @param minSessionTimeoutMs the minimum session timeout that a member may request
+ * @param maxSessionTimeoutMs the maximum session timeout that a member may request
  * @param initialRebalanceDelayMs how long the first rebalance of an empty group waits for more
  *     members (KIP-134)
- * @param maxSize the most members of one group
+ * @param maxSize maximum number of members in a group
  */
 public record GroupSettings(
     int minSessionTimeoutMs, int maxSessionTimeoutMs, int initialRebalanceDelayMs, int maxSize) {
@@ -18,7 +18,7 @@ public record GroupSettings(
       throw new ConfigException(
           "group.max.session.timeout.ms: "
               + max
-              + " (expected: >= group.min.session.timeout.ms, "
+              + " is too small. It must be at least group.min.session.timeout.ms ("
               + min
               + ")");
     }

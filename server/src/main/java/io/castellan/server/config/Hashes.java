@@ -3,14 +3,14 @@ package io.castellan.server.config;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** Names of hashes, as the JVM knows them. */
+/** Validates the names of message digest algorithms. */
 final class Hashes {
   private Hashes() {}
 
   /**
-   * The name of a hash that there is.
+   * Returns the algorithm name if the JVM supports it.
    *
-   * @throws ConfigException when there is none
+   * @throws ConfigException if it does not
    */
   static String checked(String key, String algorithm) {
     try {
@@ -21,7 +21,8 @@ final class Hashes {
           key
               + ": "
               + algorithm
-              + " (expected: a hash that this JVM has, such as SHA1 or SHA-256)");
+              + " is not a digest algorithm that this JVM supports. Use one such as SHA1 or"
+              + " SHA-256");
     }
   }
 }

@@ -1,16 +1,16 @@
 package io.castellan.server.config;
 
 /**
- * A server to connect to, not yet resolved.
+ * The unresolved address of a server.
  *
- * @param host a name or an address, without brackets
+ * @param host a host name or IP address, without brackets
  * @param port from 1 to 65535
  */
 public record HostPort(String host, int port) {
   /**
-   * Reads {@code host}, {@code host:port}, {@code [ipv6]} or {@code [ipv6]:port}.
+   * Parses {@code host}, {@code host:port}, {@code [ipv6]} or {@code [ipv6]:port}.
    *
-   * @throws ConfigException in one line that begins with the key
+   * @throws ConfigException with a one-line message that starts with the key
    */
   public static HostPort parse(String key, String text, int defaultPort) {
     int colon = text.lastIndexOf(':');
@@ -28,12 +28,13 @@ public record HostPort(String host, int port) {
         return new HostPort(host, port);
       }
     } catch (NumberFormatException e) {
-      // Told below, like a port out of range.
+      // Reported below, like a port that is out of range.
     }
-    throw new ConfigException(key + ": " + text + " (expected: host:port)");
+    throw new ConfigException(
+        key + ": " + text + " is not a valid address. Use host:port, with a port from 1 to 65535");
   }
 
-  /** {@code host:port}, the host in brackets when it is an IPv6 address. */
+  /** Returns {@code host:port}, with an IPv6 address in brackets. */
   @Override
   public String toString() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

@@ -5,14 +5,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value of {@code inter.broker.protocol.version}: a release, and where it stands among those that
- * were made on the way to it ({@code 2.7-IV0}, {@code 2.7-IV1}).
+ * A value of {@code inter.broker.protocol.version}: a release and an optional internal version, as
+ * in {@code 2.7-IV1}.
  *
- * @param release the release as a number that grows: 2007 for 2.7, 10 for 0.10, as before 1.0 the
- *     second number is what later the first is
- * @param patch before 1.0 the third number, else 0
- * @param step the number behind {@code IV}; without one, the release itself, which is after all
- *     steps
+ * @param release major * 1000 + minor, so 2007 for 2.7 and 10 for 0.10
+ * @param patch the third number for releases before 1.0, otherwise 0
+ * @param step the number after {@code IV}; a version without one sorts after all internal versions
+ *     of its release
  */
 public record InterBrokerVersion(int release, int patch, int step)
     implements Comparable<InterBrokerVersion> {
@@ -21,10 +20,10 @@ public record InterBrokerVersion(int release, int patch, int step)
   private static final int PER_MAJOR = 1000;
 
   /**
-   * Reads a version.
+   * Parses a version.
    *
-   * @param text such as {@code 2.7}, {@code 3.9-IV0} or {@code 0.10.2}
-   * @throws IllegalArgumentException when the text is no such version
+   * @param text a version such as {@code 2.7}, {@code 3.9-IV0} or {@code 0.10.2}
+   * @throws IllegalArgumentException if the text is not a valid version
    */
   public static InterBrokerVersion of(String text) {
     Matcher parts = FORM.matcher(text);
@@ -32,7 +31,7 @@ public record InterBrokerVersion(int release, int patch, int step)
       throw new IllegalArgumentException(
           "inter.broker.protocol.version: "
               + text
-              + " (expected: a release such as 3.9 or 2.7-IV2)");
+              + " is not a Kafka version. Use a release such as 3.9 or 2.7-IV2");
     }
     int major = number(parts.group(1), 0);
     return new InterBrokerVersion(
@@ -45,7 +44,7 @@ public record InterBrokerVersion(int release, int patch, int step)
     return digits == null ? otherwise : Integer.parseInt(digits);
   }
 
-  /** Whether all brokers may be expected to know what came with {@code since}. */
+  /** Returns whether this version is {@code since} or later. */
   public boolean isAtLeast(String since) {
     return compareTo(of(since)) >= 0;
   }

@@ -2,7 +2,7 @@ package io.castellan.server.config;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
 
-/** Reads the {@code ssl.} keys of a broker. */
+/** Reads a broker's {@code ssl.} keys into {@link TlsSettings}. */
 final class KafkaTls {
   private static final String CLIENT_AUTH = "ssl.client.auth";
   private static final String DEFAULT_ENGINE_FACTORY =
@@ -11,7 +11,8 @@ final class KafkaTls {
   private KafkaTls() {}
 
   /**
-   * As they count for a listener, and for connections to others through theirs of that name.
+   * Returns the TLS config of a listener, which also applies to connections to other brokers'
+   * listeners of that name.
    *
    * @param protocol the listener's security protocol
    */
@@ -19,7 +20,8 @@ final class KafkaTls {
     String factory = keys.textOrEmpty("ssl.engine.factory.class");
     if (!factory.isEmpty() && !factory.equals(DEFAULT_ENGINE_FACTORY)) {
       throw new ConfigException(
-          "ssl.engine.factory.class: classes written for stock cannot be loaded");
+          "ssl.engine.factory.class names a custom class, but Castellan cannot load Apache Kafka"
+              + " plugins. Remove the key");
     }
     String providers = keys.textOrEmpty("security.providers");
     if (!providers.isEmpty()) {
@@ -60,8 +62,8 @@ final class KafkaTls {
   }
 
   /**
-   * KIP-684: clients that log in by SASL are asked for a certificate only if the listener's own key
-   * says so. Most have none, and the broker's key is meant for those that have nothing else.
+   * KIP-684: a SASL_SSL listener requests client certificates only if its prefixed key says so. The
+   * broker-wide key is meant for SSL listeners, where certificates are the only authentication.
    */
   private static ClientCertificates clientCertificates(ListenerKeys keys, String protocol) {
     if (protocol.equals("SASL_SSL") && keys.own(CLIENT_AUTH) == null) {
@@ -74,7 +76,10 @@ final class KafkaTls {
     };
   }
 
-  /** Whether a listener asks for no certificates though the broker's key says so. */
+  /**
+   * Returns whether a listener requests no client certificates although the broker-wide key asks
+   * for them.
+   */
   static boolean passesOverClientAuth(ListenerKeys keys, TlsSettings tls) {
     return tls.clientCertificates() == ClientCertificates.NONE
         && !keys.textOrEmpty(CLIENT_AUTH).equals("none");
@@ -103,7 +108,7 @@ final class KafkaTls {
         keys.secret("ssl.truststore.certificates"));
   }
 
-  /** JKS is the default, and what it opens too when the file is in PKCS #12. */
+  /** Returns the store type. The default, JKS, also opens PKCS #12 files. */
   private static String type(ListenerKeys keys, String store) {
     return keys.textOrEmpty(store + ".type");
   }

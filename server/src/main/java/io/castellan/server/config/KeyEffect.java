@@ -1,61 +1,63 @@
 package io.castellan.server.config;
 
 /**
- * What Castellan does with a key of stock: obeys it, or the reason why setting it changes nothing.
+ * The effect of an Apache config key in Castellan: either it is supported, or this gives the reason
+ * why it has no effect.
  */
 public enum KeyEffect {
-  /** The key does what it does in stock. */
+  /** The key works as it does in Apache's server. */
   OBEYED("obeyed"),
-  /** Threads and queues are sized from the machine. */
+  /** Thread pool and queue sizes, which Castellan derives from the machine. */
   SELF_SIZED("Castellan sizes its threads and queues from the machine"),
-  /** Connections and threads between brokers. */
+  /** Tuning of inter-broker connections and threads. */
   CLUSTER("Castellan manages its inter-broker connections itself"),
-  /** What members of a ZooKeeper ensemble do besides electing, leading and following. */
+  /** Unsupported ZooKeeper ensemble features. */
   ENSEMBLE("this ensemble feature is not supported"),
-  /** A file that makes one server of two a quorum: while both live, each might go on alone. */
+  /** The oracle, which lets one of two servers form a quorum and so risks a split brain. */
   UNSAFE("the oracle is not supported, because both servers could continue alone and lose writes"),
-  /** What stock leaves to the operator. */
+  /** Behavior that is optional in Apache's server and always enabled in Castellan. */
   ALWAYS("this behavior is always enabled"),
-  /** What the lines of servers say too. */
+  /** Keys that the {@code server.N} lines override. */
   SAID_ELSEWHERE("the server's own server.N line decides, as in Apache ZooKeeper"),
-  /** OAUTHBEARER, and what only tunes stock's own TLS and SASL. */
+  /** Signed OAUTHBEARER tokens, and tuning of Apache's own TLS and SASL code. */
   SECURITY("this security feature is not supported"),
-  /** Transactions that another system decides on (KIP-939). */
+  /** Two-phase commit with an external coordinator (KIP-939). */
   TRANSACTIONS("two-phase commit is not supported"),
-  /** What is left of share groups. */
+  /** Unsupported share group features. */
   GROUP_PROTOCOLS("this share group feature is not supported"),
-  /** Sampling windows of the pace at which logs move between directories. */
+  /** Sample windows for throttling moves between log directories. */
   QUOTAS("moves between log directories are throttled without sample windows"),
-  /** What segments hold. */
+  /** The message format version of log segments. */
   FORMAT("records are stored in the newest format and down-converted for older consumers"),
-  /** KIP-405. */
+  /** Tiered storage (KIP-405). */
   TIERED_STORAGE("tiered storage is not supported"),
-  /** Keys of KRaft. */
+  /** KRaft keys. */
   KRAFT("the key belongs to KRaft, and this broker keeps its metadata in ZooKeeper"),
-  /** Reporters and sampling windows. */
+  /** Metrics reporters and sample windows. */
   METRICS("metrics reporters and sample windows are not supported"),
-  /** Classes written against stock's interfaces. */
+  /** Plugin classes that implement Apache's interfaces. */
   PLUGINS("Apache plug-in classes cannot be loaded"),
-  /** Keys of APIs that are not advertised. */
+  /** Keys for APIs that Castellan does not advertise. */
   NOT_OFFERED("the feature that it configures is not supported"),
-  /** HTTP/2. */
+  /** HTTP/2 in the AdminServer. */
   ADMIN_SERVER("the HTTP admin server speaks HTTP/1.1"),
-  /** Stock's log4j and logback set-up. */
+  /** Apache's log4j and logback configuration. */
   LOGGING(
       "logging is set up by Castellan: see LOG_DIR, ZOO_LOG_DIR and -Dlogback.configurationFile"),
-  /** A key in a listener's form that only has an effect on the whole broker. */
+  /** A key with a listener prefix that only works broker-wide. */
   NOT_BY_LISTENER("it applies to the whole broker and cannot be set per listener"),
-  /** What one mechanism of one listener has. */
+  /** A {@code sasl.jaas.config} without the required mechanism prefix. */
   OF_NO_MECHANISM(
       "it must be set per mechanism, as listener.name.<listener>.<mechanism>.sasl.jaas.config"),
-  /** KIP-684. */
+  /** The broker-wide {@code ssl.client.auth} on a SASL_SSL listener (KIP-684). */
   NOT_WITH_SASL(
-      "SASL_SSL listeners request client certificates only with listener.name.<listener>.ssl.client.auth"),
-  /** Settings of ZooKeeper's client library. */
+      "SASL_SSL listeners request client certificates only with"
+          + " listener.name.<listener>.ssl.client.auth"),
+  /** Keys of the ZooKeeper client library. */
   CLIENT("it is a client setting"),
-  /** Keys that only change how stock is built inside. */
+  /** Keys that tune internals of Apache's server. */
   STOCK_INTERNALS("it tunes internals that only Apache's server has"),
-  /** Stock reads it no more. */
+  /** Keys that Apache's server no longer reads. */
   IGNORED_BY_STOCK("Apache's server no longer reads it either");
 
   private final String reason;
@@ -64,7 +66,7 @@ public enum KeyEffect {
     this.reason = reason;
   }
 
-  /** Why the key has no effect, as the end of a sentence. */
+  /** Returns why the key has no effect, phrased as the end of a sentence. */
   public String reason() {
     return reason;
   }

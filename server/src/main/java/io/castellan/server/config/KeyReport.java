@@ -8,16 +8,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator should know about the keys that were set: those without effect, by reason, and
- * those nobody knows.
+ * The startup warnings about a config: keys that have no effect, unknown keys and syntax problems.
  *
- * @param withoutEffect the keys of stock that change nothing here, by why
- * @param unknown one sentence for each key that no table has, with the name that was perhaps meant
- * @param warnings about how the files were read; each line begins with the name of its file
+ * @param withoutEffect the Apache keys that have no effect in Castellan, grouped by reason
+ * @param unknown one message per unknown key, with a suggested spelling if there is one
+ * @param warnings warnings from reading the files, each starting with its file name
  */
 public record KeyReport(
     Map<KeyEffect, List<String>> withoutEffect, List<String> unknown, List<String> warnings) {
-  /** A report without warnings. */
+  /** Creates a report with no file warnings. */
   public KeyReport(Map<KeyEffect, List<String>> withoutEffect, List<String> unknown) {
     this(withoutEffect, unknown, List.of());
   }
@@ -30,7 +29,7 @@ public record KeyReport(
       String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
       if (isOutsideTable(name)) {
-        continue; // stock's table does not know them, and its authorizer or its providers do
+        continue; // read by the authorizer or a config provider
       }
       if (key == null) {
         unknown.add(settings.notes().unknownKey(name, meant(name)));
@@ -43,7 +42,8 @@ public record KeyReport(
       } else if (listener != null
           && listeners.listeners().stream()
               .noneMatch(one -> one.name().equalsIgnoreCase(listener))) {
-        unknown.add(settings.notes().unknownKey(name, null) + ": listeners has no " + listener);
+        unknown.add(
+            settings.notes().unknownKey(name, null) + ": there is no listener named " + listener);
       } else if (ListenerKeys.isLoginOfNone(name)) {
         add(withoutEffect, KeyEffect.OF_NO_MECHANISM, name);
       } else if (key.effect() != KeyEffect.OBEYED) {
@@ -71,7 +71,10 @@ public record KeyReport(
     withoutEffect.computeIfAbsent(effect, e -> new ArrayList<>()).add(name);
   }
 
-  /** The broker key that an unknown one resembles; null for a known key or if there is none. */
+  /**
+   * Returns the broker key that an unknown key resembles, or null if the key is known or resembles
+   * none.
+   */
   static @Nullable String meant(String name) {
     ConfigTable table = ConfigTable.broker();
     String plain = Settings.withoutListener(name);
@@ -88,7 +91,10 @@ public record KeyReport(
     return AuthorizerSettings.OWN_KEYS.contains(name) || ConfigProviders.isOfProviders(name);
   }
 
-  /** One line for each reason: {@code no effect: a, b (logs are not compacted yet)}. */
+  /**
+   * Returns one log line per reason, such as {@code no effect: a, b (tiered storage is not
+   * supported)}.
+   */
   public List<String> withoutEffectLines() {
     List<String> lines = new ArrayList<>();
     withoutEffect.forEach(

@@ -1,11 +1,11 @@
 package io.castellan.server.config;
 
-/** Where a key may be changed while the server runs. */
+/** Whether and at which level a key can be updated dynamically. */
 public enum KeyScope {
-  /** Only in the file, with a restart. */
+  /** Can only be changed in the file, with a restart. */
   READ_ONLY,
-  /** For one broker. */
+  /** Can be updated per broker. */
   PER_BROKER,
-  /** For one broker, and as the default of all (KIP-226). */
+  /** Can be updated per broker or as a cluster-wide default (KIP-226). */
   CLUSTER_WIDE
 }

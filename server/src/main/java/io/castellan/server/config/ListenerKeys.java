@@ -7,10 +7,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a broker as they count for one of its listeners: {@code
- * listener.name.<listener>.<key>} above {@code <key>}.
+ * The broker config as seen by one listener: {@code listener.name.<listener>.<key>} overrides
+ * {@code <key>}.
  *
- * @param listener its name, such as {@code PLAINTEXT}
+ * @param listener the listener name, such as {@code PLAINTEXT}
  */
 record ListenerKeys(Settings settings, String listener) {
   private static final String JAAS = "sasl.jaas.config";
@@ -18,7 +18,7 @@ record ListenerKeys(Settings settings, String listener) {
   private static final Pattern LISTENERS_LOGIN =
       Pattern.compile("listener\\.name\\.[^.]*\\." + Pattern.quote(JAAS));
 
-  /** What a listener may have for each mechanism. */
+  /** Keys that can be set per listener and SASL mechanism. */
   private static final Set<String> OF_MECHANISMS =
       Set.of(
           "connections.max.reauth.ms",
@@ -27,7 +27,7 @@ record ListenerKeys(Settings settings, String listener) {
           "sasl.login.class",
           "sasl.server.callback.handler.class");
 
-  /** Whether a key, without any listener, may be set for each of them. */
+  /** Returns whether an unprefixed key can be set per listener. */
   static boolean isOfListeners(String key) {
     return key.startsWith("ssl.")
         || key.startsWith("sasl.")
@@ -35,21 +35,22 @@ record ListenerKeys(Settings settings, String listener) {
         || key.equals("connection.failed.authentication.delay.ms");
   }
 
-  /** A listener's key without the mechanism that may stand before it. */
+  /** Removes the mechanism prefix, if any, from a listener's key. */
   static String withoutMechanism(String key) {
     String behind = key.substring(key.indexOf('.') + 1);
     return OF_MECHANISMS.contains(behind) ? behind : key;
   }
 
   /**
-   * Whether a key is a login of no mechanism in particular. As in stock it does not count: left
-   * over from a client's settings, it would take the place of the users in the JAAS file.
+   * Returns whether a key is a {@code sasl.jaas.config} without a mechanism prefix. As in Apache
+   * Kafka it is ignored; if left over from a client config, it would replace the users in the JAAS
+   * file.
    */
   static boolean isLoginOfNone(String name) {
     return name.equals(JAAS) || LISTENERS_LOGIN.matcher(name).matches();
   }
 
-  /** The key by which a value was set, or would be, for messages. */
+  /** Returns the prefixed key if it is set, otherwise the plain key, for use in messages. */
   String name(String key) {
     String own = prefix() + key;
     return settings.isSet(own) ? own : key;
@@ -59,12 +60,12 @@ record ListenerKeys(Settings settings, String listener) {
     return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
   }
 
-  /** What was set for this listener alone, or null. */
+  /** Returns the value set for this listener only, or null. */
   @Nullable String own(String key) {
     return settings.originals().get(prefix() + key);
   }
 
-  /** The value as text, or null when it is unset and has no default. */
+  /** Returns the value as text, or null if it is unset and has no default. */
   @Nullable String text(String key) {
     String own = own(key);
     return own != null ? own : settings.text(key);
@@ -75,7 +76,7 @@ record ListenerKeys(Settings settings, String listener) {
     return text == null ? "" : text.trim();
   }
 
-  /** The value as it was written; empty when unset. */
+  /** Returns the value without trimming it, or an empty string if it is unset. */
   String secret(String key) {
     String text = text(key);
     return text == null ? "" : text;
@@ -91,13 +92,13 @@ record ListenerKeys(Settings settings, String listener) {
     return ((Number) settings.parse(key, textOrEmpty(key))).longValue();
   }
 
-  /** Of one mechanism above the listener's, above the broker's. */
+  /** Returns the value for a mechanism, falling back to the listener's and then the broker's. */
   long number(String mechanism, String key) {
     String own = ofMechanism(mechanism, key);
     return own == null ? number(key) : ((Number) settings.parse(key, own)).longValue();
   }
 
-  /** What was set for one mechanism of this listener alone, or null. */
+  /** Returns the value set for one mechanism of this listener only, or null. */
   @Nullable String ofMechanism(String mechanism, String key) {
     return own(mechanism.toLowerCase(Locale.ROOT) + "." + key);
   }

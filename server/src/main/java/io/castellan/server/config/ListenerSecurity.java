@@ -6,28 +6,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the clients of one listener are secured, and prove who they are.
+ * The TLS and SASL config of one listener.
  *
- * @param tls null for plain connections
- * @param subjectNames rules that turn the subject of a certificate into a name
- * @param sasl null where nobody is asked who he is
+ * @param tls null for plaintext connections
+ * @param subjectNames the rules that map a certificate's subject to a principal name
+ * @param sasl null if the listener does not use SASL
  */
 public record ListenerSecurity(
     @Nullable TlsSettings tls, String subjectNames, @Nullable Sasl sasl) {
 
   /**
-   * SASL on a listener.
+   * The SASL config of a listener.
    *
-   * @param mechanisms what clients may choose from
-   * @param ofBrokers by which other brokers prove who they are, if they come here
-   * @param jaas what {@code sasl.jaas.config} says, by mechanism; secret
-   * @param kerberosService the first part of the brokers' Kerberos principals; empty where none is
-   *     given
-   * @param kerberosNames rules that turn a Kerberos principal into a name
-   * @param maxSessionMs how long a proof holds ({@code connections.max.reauth.ms}), by mechanism; 0
-   *     for as long as what proved it
-   * @param failureDelayMs how long who has failed waits for the answer
-   * @param maxTokenBytes the longest message of a mechanism
+   * @param mechanisms the enabled mechanisms
+   * @param ofBrokers the mechanism that other brokers use on this listener
+   * @param jaas {@code sasl.jaas.config} by mechanism; secret
+   * @param kerberosService the service name in the brokers' Kerberos principals, or empty
+   * @param kerberosNames the rules that map a Kerberos principal to a short name
+   * @param maxSessionMs {@code connections.max.reauth.ms} by mechanism; 0 means the lifetime of the
+   *     credential
+   * @param failureDelayMs delay before responding to a failed authentication
+   * @param maxTokenBytes maximum size of a SASL message
    */
   public record Sasl(
       List<String> mechanisms,
@@ -38,7 +37,7 @@ public record ListenerSecurity(
       Map<String, Long> maxSessionMs,
       int failureDelayMs,
       int maxTokenBytes) {
-    /** Everything but the secrets. */
+    /** Omits the secrets. */
     @Override
     public String toString() {
       return "Sasl" + mechanisms;
@@ -46,17 +45,17 @@ public record ListenerSecurity(
   }
 
   /**
-   * What the settings say of a listener.
+   * Reads a listener's security config.
    *
-   * @param protocol its security protocol
-   * @throws ConfigException in one line that names the key
+   * @param protocol the listener's security protocol
+   * @throws ConfigException with a one-line message that names the key
    */
   static ListenerSecurity of(Settings settings, String listener, String protocol) {
     ListenerKeys keys = new ListenerKeys(settings, listener);
     TlsSettings tls = protocol.endsWith("SSL") ? KafkaTls.of(keys, protocol) : null;
     if (tls != null && !tls.keys().isGiven()) {
       throw new ConfigException(
-          "listeners: " + listener + " speaks TLS (expected: ssl.keystore.location to be set)");
+          "listeners: " + listener + " uses TLS but has no key store. Set ssl.keystore.location");
     }
     return new ListenerSecurity(
         tls,

@@ -10,16 +10,16 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Where the broker listens, and where it says it does.
+ * The addresses that the broker binds and advertises.
  *
- * @param listeners what to bind, at least one
- * @param advertised what clients and brokers are told; the same names as in {@code listeners}, or
- *     fewer
- * @param protocols the security protocol of each listener name
- * @param security how each listener is secured, by its name
- * @param interBroker the name of the listener that brokers use among themselves
- * @param control the name of the listener that controllers and brokers use with one another
- *     (KIP-291); most often the same
+ * @param listeners the endpoints to bind, at least one
+ * @param advertised the endpoints published to clients and brokers; their names are a subset of
+ *     those in {@code listeners}
+ * @param protocols the security protocol by listener name
+ * @param security the security config by listener name
+ * @param interBroker the name of the inter-broker listener
+ * @param control the name of the control plane listener (KIP-291), which defaults to the
+ *     inter-broker listener
  */
 public record ListenerSettings(
     List<Endpoint> listeners,
@@ -32,15 +32,16 @@ public record ListenerSettings(
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
   /**
-   * As a broker's settings say.
+   * Reads the listeners from the broker config.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static ListenerSettings of(Settings settings) {
     Map<String, String> protocols = protocols(settings.getText("listener.security.protocol.map"));
     List<Endpoint> listeners = Endpoint.parseList("listeners", listenersText(settings));
     if (listeners.isEmpty()) {
-      throw new ConfigException("listeners: empty (expected: at least one)");
+      throw new ConfigException(
+          "listeners: the list is empty. Set at least one listener, such as PLAINTEXT://:9092");
     }
     checkNames("listeners", listeners);
     checkPorts(listeners);
@@ -78,15 +79,17 @@ public record ListenerSettings(
     for (Endpoint endpoint : advertised) {
       if (endpoint.host().equals("0.0.0.0")) {
         throw new ConfigException(
-            "advertised.listeners: " + endpoint + " (expected: an address that clients can reach)");
+            "advertised.listeners: "
+                + endpoint
+                + " cannot be reached by clients. Use this broker's host name or a routable"
+                + " address");
       }
       if (!names.contains(endpoint.name())) {
         throw new ConfigException(
             "advertised.listeners: "
                 + endpoint.name()
-                + " (expected: one of listeners, "
-                + names
-                + ")");
+                + " is not defined in listeners. Add it there, or use one of "
+                + names);
       }
     }
     return advertised;
@@ -94,7 +97,7 @@ public record ListenerSettings(
 
   private static List<Endpoint> oldAdvertised(Settings settings, List<Endpoint> listeners) {
     if (!settings.isSet("advertised.host.name") && !settings.isSet("advertised.port")) {
-      // Without an address of its own, a wildcard stands for this machine's name.
+      // A wildcard address is advertised as this machine's host name.
       return listeners.stream()
           .map(
               e ->
@@ -111,8 +114,8 @@ public record ListenerSettings(
   }
 
   /**
-   * The listener that brokers use among themselves must be one that is advertised, as in stock,
-   * also where no other broker is there to use it.
+   * As in Apache Kafka, the inter-broker listener must be advertised, even in a single-broker
+   * cluster.
    */
   private static String interBroker(Settings settings, List<Endpoint> advertised) {
     String name = settings.getString("inter.broker.listener.name");
@@ -120,7 +123,8 @@ public record ListenerSettings(
       throw new ConfigException(
           "inter.broker.listener.name: "
               + name
-              + " (expected: unset, as security.inter.broker.protocol is set)");
+              + " cannot be set together with security.inter.broker.protocol. Remove one of the two"
+              + " keys");
     }
     String chosen =
         name == null
@@ -130,9 +134,8 @@ public record ListenerSettings(
       throw new ConfigException(
           (name == null ? "security.inter.broker.protocol: " : "inter.broker.listener.name: ")
               + chosen
-              + " (expected: the name of an advertised listener, "
-              + names(advertised)
-              + ")");
+              + " is not an advertised listener. Set inter.broker.listener.name to one of "
+              + names(advertised));
     }
     return chosen;
   }
@@ -147,11 +150,10 @@ public record ListenerSettings(
       throw new ConfigException(
           "control.plane.listener.name: "
               + name
-              + " (expected: the name of an advertised listener, "
+              + " cannot be used. It must be one of the advertised listeners "
               + names(advertised)
-              + ", other than that of brokers among themselves, "
-              + interBroker
-              + ")");
+              + " and differ from the inter-broker listener "
+              + interBroker);
     }
     return chosen;
   }
@@ -165,27 +167,26 @@ public record ListenerSettings(
         throw new ConfigException(
             "listener.security.protocol.map: "
                 + entry
-                + " (expected: NAME:PROTOCOL, one of "
-                + PROTOCOLS
-                + ")");
+                + " is not in the format NAME:PROTOCOL, where PROTOCOL is one of "
+                + PROTOCOLS);
       }
       protocols.put(entry.substring(0, colon).trim().toUpperCase(Locale.ROOT), protocol);
     }
     return Map.copyOf(protocols);
   }
 
-  /** How a listener is secured. */
+  /** Returns a listener's security config. */
   public ListenerSecurity security(String listener) {
     ListenerSecurity found = security.get(listener);
     if (found == null) {
-      throw new IllegalArgumentException("no such listener: " + listener);
+      throw new IllegalArgumentException("Unknown listener: " + listener);
     }
     return found;
   }
 
   /**
-   * Whether a listener is there before and after a change, and speaks the same protocol: then, who
-   * is connected may stay.
+   * Returns whether a listener exists with the same protocol before and after an update, in which
+   * case its connections can stay open.
    */
   public boolean keeps(String listener, ListenerSettings then) {
     return security.containsKey(listener)
@@ -199,16 +200,19 @@ public record ListenerSettings(
       throw new ConfigException(
           "listeners: "
               + endpoint.name()
-              + " (expected: a name in listener.security.protocol.map, "
-              + protocols.keySet()
-              + ")");
+              + " has no security protocol. Add it to listener.security.protocol.map, which has "
+              + protocols.keySet());
     }
     return protocol;
   }
 
   private static void checkNames(String key, List<Endpoint> endpoints) {
     if (names(endpoints).size() != endpoints.size()) {
-      throw new ConfigException(key + ": " + endpoints + " (expected: each listener name once)");
+      throw new ConfigException(
+          key
+              + ": "
+              + endpoints
+              + " uses a listener name more than once. Give each listener its own name");
     }
   }
 
@@ -216,15 +220,18 @@ public record ListenerSettings(
     for (int i = 0; i < listeners.size(); i++) {
       for (Endpoint other : listeners.subList(0, i)) {
         if (clash(listeners.get(i), other)) {
-          throw new ConfigException("listeners: " + listeners + " (expected: each port once)");
+          throw new ConfigException(
+              "listeners: "
+                  + listeners
+                  + " uses a port more than once. Give each listener its own port");
         }
       }
     }
   }
 
   /**
-   * One port may serve an IPv4 and an IPv6 address (KIP-797), and any number of listeners take a
-   * free one.
+   * An IPv4 and an IPv6 address may share a port (KIP-797), and any number of listeners may use
+   * port 0.
    */
   private static boolean clash(Endpoint a, Endpoint b) {
     boolean sameFamily = a.isIpv6() == b.isIpv6() || a.host().isEmpty() || b.host().isEmpty();

@@ -1,15 +1,15 @@
 package io.castellan.server.config;
 
 /**
- * Whether a session stays with the server that its client is connected to, instead of being written
- * down by the whole ensemble ({@code localSessionsEnabled}, {@code localSessionsUpgradingEnabled}).
+ * Whether sessions are local to the server that the client is connected to, instead of being
+ * replicated to the ensemble ({@code localSessionsEnabled}, {@code localSessionsUpgradingEnabled}).
  */
 public enum LocalSessions {
-  /** All servers know each session. */
+  /** All sessions are global. */
   OFF,
-  /** Only one does; ephemeral nodes are refused. */
+  /** Sessions are local, and cannot create ephemeral nodes. */
   ON,
-  /** Only one does, until an ephemeral node needs that all do. */
+  /** Sessions start local and become global when they create an ephemeral node. */
   UPGRADED;
 
   static LocalSessions of(Settings settings) {

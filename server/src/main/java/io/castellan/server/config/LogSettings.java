@@ -6,17 +6,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Where logs lie and how often they are looked after.
+ * The log directories and the intervals of log maintenance tasks.
  *
- * @param dirs the log directories, at least one, as written
- * @param flushSchedulerIntervalMs how often partitions are checked for records that are due to be
- *     forced
- * @param recoveryPointCheckpointMs how often recovery points are written
- * @param logStartCheckpointMs how often log start offsets are written
- * @param highWatermarkCheckpointMs how often high watermarks are written
- * @param retentionCheckMs how often segments are checked for retention
- * @param initialTaskDelayMs how long after the start the background work begins
- * @param recoveryThreadsPerDir how many logs of one directory are recovered side by side
+ * @param dirs the log directories as configured, at least one
+ * @param flushSchedulerIntervalMs interval between checks for logs that are due to be flushed
+ * @param recoveryPointCheckpointMs interval between recovery point checkpoints
+ * @param logStartCheckpointMs interval between log start offset checkpoints
+ * @param highWatermarkCheckpointMs interval between high watermark checkpoints
+ * @param retentionCheckMs interval between retention checks
+ * @param initialTaskDelayMs delay after startup before the background tasks begin
+ * @param recoveryThreadsPerDir the number of logs recovered in parallel per directory
  */
 public record LogSettings(
     List<Path> dirs,
@@ -30,9 +29,9 @@ public record LogSettings(
   private static final int MOST_RECOVERY_THREADS = 8;
 
   /**
-   * Takes them from a broker's settings, those of the file or those that count now.
+   * Reads the log config from the static or the effective broker config.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static LogSettings of(Settings settings) {
     atLeast(settings, "log.roll.ms", 1);
@@ -40,7 +39,8 @@ public record LogSettings(
     atLeast(settings, "log.retention.ms", -1);
     for (String key : List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours")) {
       if (settings.text(key) != null && settings.getLong(key) == 0) {
-        throw new ConfigException(key + ": 0 (expected: -1 for no limit, or >= 1)");
+        throw new ConfigException(
+            key + ": 0 is not allowed. Use a positive value, or -1 for unlimited retention");
       }
     }
     return new LogSettings(
@@ -54,7 +54,7 @@ public record LogSettings(
         recoveryThreads(settings));
   }
 
-  /** A thread alone leaves both the disk and the other cores idle half of the time. */
+  /** Defaults to at least two threads, because one cannot keep both the disk and the CPU busy. */
   private static int recoveryThreads(Settings settings) {
     String key = "num.recovery.threads.per.data.dir";
     return settings.isSet(key)
@@ -65,7 +65,7 @@ public record LogSettings(
   private static void atLeast(Settings settings, String key, long least) {
     if (settings.text(key) != null && settings.getLong(key) < least) {
       throw new ConfigException(
-          key + ": " + settings.getLong(key) + " (expected: >= " + least + ")");
+          key + ": " + settings.getLong(key) + " is too small. It must be at least " + least);
     }
   }
 
@@ -75,11 +75,11 @@ public record LogSettings(
     for (String dir : settings.getText(key).split(",", -1)) {
       if (!dir.isBlank() && !dirs.add(Path.of(dir.trim()))) {
         throw new ConfigException(
-            key + ": " + dir.trim() + " twice (expected: each directory once)");
+            key + ": " + dir.trim() + " is listed twice. Remove the duplicate");
       }
     }
     if (dirs.isEmpty()) {
-      throw new ConfigException(key + ": empty (expected: at least one directory)");
+      throw new ConfigException(key + ": the list is empty. Set at least one directory");
     }
     return List.copyOf(dirs);
   }

@@ -10,14 +10,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is in a ZooKeeper ensemble, where each server is, and whose votes count (ZOOKEEPER-107): one
- * version of it, as it stands in files, in {@code /zookeeper/config} and in messages between
- * servers.
+ * One version of a ZooKeeper ensemble's configuration (ZOOKEEPER-107): its servers, their addresses
+ * and their votes, as stored in files and {@code /zookeeper/config} and sent between servers.
  *
- * @param version 0 for one that no leader has spread yet
- * @param servers the lines of all, by number
- * @param groups the group of each server, empty when a majority decides
- * @param weights how much each server's voice weighs in its group
+ * @param version the config version; 0 until a leader has committed it
+ * @param servers all server lines, sorted by id
+ * @param groups the group of each server; empty for majority quorums
+ * @param weights each server's voting weight within its group
  */
 public record Membership(
     long version, List<ServerLine> servers, Map<Long, Long> groups, Map<Long, Long> weights) {
@@ -28,10 +27,10 @@ public record Membership(
   private static final String VERSION = "version";
 
   /**
-   * Finds the lines of an ensemble among those of a configuration file, whose name tells the
-   * version.
+   * Extracts the membership from a config file's entries. The version is 0, because it is part of
+   * the file name.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static Membership of(Map<String, String> entries) {
     Map<Long, ServerLine> byId = new TreeMap<>();
@@ -41,7 +40,10 @@ public record Membership(
               if (key.startsWith(SERVER)) {
                 ServerLine server = ServerLine.parse(key, value.trim());
                 if (byId.put(server.id(), server) != null) {
-                  throw new ConfigException(SERVER + server.id() + ": more than one line");
+                  throw new ConfigException(
+                      SERVER
+                          + server.id()
+                          + " is defined more than once. Remove the duplicate line");
                 }
               }
             });
@@ -50,9 +52,9 @@ public record Membership(
   }
 
   /**
-   * Reads the text that {@link #text} writes, and what a client gives for a new configuration.
+   * Parses the format that {@link #text} writes and that clients use for reconfig.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static Membership parse(String text) {
     Map<String, String> entries = PropertiesFile.parse(text);
@@ -60,7 +62,7 @@ public record Membership(
     return of(entries).at(version(entries.getOrDefault(VERSION, "0").trim()));
   }
 
-  /** What is not about the ensemble has no place in a dynamic file, or in a message. */
+  /** Rejects keys that are not allowed in a dynamic config file or message. */
   static void onlyLinesOfEnsembles(Set<String> keys) {
     for (String key : keys) {
       if (!isKeyOfEnsemble(key) && !key.equals(VERSION)) {
@@ -69,7 +71,7 @@ public record Membership(
     }
   }
 
-  /** Whether a key of zoo.cfg is one of those that a dynamic file holds. */
+  /** Returns whether a zoo.cfg key belongs in a dynamic config file. */
   static boolean isKeyOfEnsemble(String key) {
     return key.startsWith(SERVER) || isAboutGroups(key);
   }
@@ -82,7 +84,7 @@ public record Membership(
     try {
       return Long.parseLong(text, HEXADECIMAL);
     } catch (NumberFormatException e) {
-      throw new ConfigException(VERSION + ": \"" + text + "\" (expected: a hexadecimal number)");
+      throw new ConfigException(VERSION + ": \"" + text + "\" is not a hexadecimal number");
     }
   }
 
@@ -98,10 +100,7 @@ public record Membership(
         long server = number(key, part.trim());
         if (!byId.containsKey(server) || groups.put(server, group) != null) {
           throw new ConfigException(
-              key
-                  + ": server "
-                  + server
-                  + " (expected: one of the server lines, and in one group)");
+              key + ": server " + server + " must have a server line and belong to only one group");
         }
       }
     }
@@ -112,8 +111,12 @@ public record Membership(
       }
     }
     boolean grouped = entries.keySet().stream().anyMatch(Membership::isAboutGroups);
-    if (grouped && !missing.isEmpty()) { // weights alone, too, mean groups
-      throw new ConfigException("group lines: servers " + missing + " are in no group");
+    if (grouped && !missing.isEmpty()) { // weights alone also imply hierarchical quorums
+      throw new ConfigException(
+          "Servers "
+              + missing
+              + " are not in any group. With group or weight lines, every voting server must be"
+              + " listed in a group line");
     }
     return Map.copyOf(groups);
   }
@@ -125,9 +128,14 @@ public record Membership(
         (key, value) -> {
           if (key.startsWith(WEIGHT)) {
             long weight = number(key, value.trim());
-            if (weight < 0 || weight > Integer.MAX_VALUE) { // so that no sum of them overflows
+            if (weight < 0 || weight > Integer.MAX_VALUE) {
+              // so that sums of weights cannot overflow
               throw new ConfigException(
-                  key + ": " + weight + " (expected: 0 to " + Integer.MAX_VALUE + ")");
+                  key
+                      + ": "
+                      + weight
+                      + " is out of range. A weight must be from 0 to "
+                      + Integer.MAX_VALUE);
             }
             weights.put(number(key, key.substring(WEIGHT.length())), weight);
           }
@@ -139,16 +147,16 @@ public record Membership(
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new ConfigException(key + ": \"" + text + "\" (expected: a number)");
+      throw new ConfigException(key + ": \"" + text + "\" is not a number");
     }
   }
 
-  /** The same servers under another version. */
+  /** Returns a copy with another version. */
   public Membership at(long newVersion) {
     return new Membership(newVersion, servers, groups, weights);
   }
 
-  /** A server's line, null for one that is not in the ensemble. */
+  /** Returns a server's line, or null if the server is not a member. */
   public @Nullable ServerLine find(long id) {
     for (ServerLine server : servers) {
       if (server.id() == id) {
@@ -158,7 +166,7 @@ public record Membership(
     return null;
   }
 
-  /** The numbers of the servers that vote. */
+  /** Returns the ids of the voting servers. */
   public Set<Long> voters() {
     Set<Long> voters = new TreeSet<>();
     for (ServerLine server : servers) {
@@ -169,25 +177,29 @@ public record Membership(
     return voters;
   }
 
-  /** Whether anybody decides: one server votes at least, and where there are groups, weighs. */
+  /**
+   * Returns whether a quorum is possible: there is at least one voter, which with groups must have
+   * a positive weight.
+   */
   public boolean canDecide() {
     return voters().stream().anyMatch(id -> groups.isEmpty() || weights.getOrDefault(id, 1L) > 0);
   }
 
-  /** Whether the same servers do the same in the same places, whatever the versions. */
+  /** Returns whether both configs are equal apart from their versions. */
   public boolean isLike(Membership other) {
     return at(0).equals(other.at(0));
   }
 
-  /** The configuration as servers tell it to one another, and to clients. */
+  /** Returns the config in the format sent to other servers and to clients. */
   public String text() {
     return String.join("\n", lines()) + "\n" + VERSION + "=" + Long.toHexString(version);
   }
 
   /**
-   * Its lines as they stand in a dynamic file, whose name tells the version.
+   * Returns the contents of a dynamic config file.
    *
-   * @param withVersion whether it is in the file too, as long as a configuration is only proposed
+   * @param withVersion whether to include the version, which is needed for a proposed config
+   *     because its file name has none
    */
   public String fileText(boolean withVersion) {
     List<String> lines = lines();

@@ -6,23 +6,25 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The file {@code myid} in {@code dataDir}: the id of this server, on its first line of text. */
+/**
+ * Reads the {@code myid} file in {@code dataDir}, whose first non-empty line is this server's id.
+ */
 final class MyId {
   private static final int MAX_SHOWN = 40;
 
   private MyId() {}
 
   /**
-   * Reads the id.
+   * Reads and validates the id.
    *
-   * @param ids those of the server lines
-   * @throws ConfigException unless the file holds one of them
+   * @param ids the ids of the server lines
+   * @throws ConfigException unless the file contains one of them
    */
   static long read(Path dataDir, List<Long> ids, Consumer<String> warnings) {
     Path file = dataDir.resolve("myid");
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
       throw new ConfigException(
-          file + ": cannot be read (expected: this server's number, one of " + ids + ")");
+          file + " is missing or unreadable. It must contain this server's id, one of " + ids);
     }
     TextFile text = TextFile.read(file);
     List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
@@ -32,11 +34,15 @@ final class MyId {
     if (id == null || !ids.contains(id)) {
       String shown = value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) + "..." : value;
       throw new ConfigException(
-          file + ": \"" + shown + "\" (expected: one of " + ids + ", the server lines)");
+          file
+              + ": \""
+              + shown
+              + "\" is not the id of any server line. The file must contain one of "
+              + ids);
     }
     String cause = text.unsupportedEncoding();
     if (cause == null && !text.lines().get(0).text().equals(value)) {
-      cause = "not only the number";
+      cause = "text other than the id";
     }
     if (cause != null) {
       warnings.accept(
@@ -55,7 +61,7 @@ final class MyId {
   }
 
   /**
-   * The id as it is written, unchecked; empty if there is none.
+   * Returns the id as written, without validation; empty if there is none.
    *
    * @throws ConfigException if the file cannot be read
    */
@@ -73,7 +79,7 @@ final class MyId {
     return first;
   }
 
-  /** The line without its comment, blanks and quotes. */
+  /** Strips the comment, whitespace and quotes from a line. */
   private static String value(String line) {
     StringBuilder spaced = new StringBuilder(" ");
     for (int i = 0; i < line.length(); i++) {

@@ -1,19 +1,19 @@
 package io.castellan.server.config;
 
 /**
- * Committed offsets and the topic that holds them.
+ * Config for committed offsets and the {@code __consumer_offsets} topic.
  *
- * @param partitionCount of {@code __consumer_offsets}, when it is created
- * @param replicationFactor of {@code __consumer_offsets}, when it is created
- * @param segmentBytes the segment size of {@code __consumer_offsets}
- * @param compressionCodec the codec of its batches, by its number in the record format: 0 none, 1
- *     gzip, 2 snappy, 3 lz4, 4 zstd
- * @param retentionMs how long the offsets of an empty group are kept
- * @param retentionCheckMs how often expired ones are looked for
- * @param commitTimeoutMs how long a commit waits for its replicas
- * @param requiredAcks the acks that a commit waits for; -1 for all in sync
- * @param loadBufferBytes how many bytes are read at once when a partition is loaded
- * @param metadataMaxBytes the longest metadata text of a commit
+ * @param partitionCount the partition count to create the topic with
+ * @param replicationFactor the replication factor to create the topic with
+ * @param segmentBytes the topic's segment size
+ * @param compressionCodec the codec id of the topic's batches: 0 none, 1 gzip, 2 snappy, 3 lz4, 4
+ *     zstd
+ * @param retentionMs how long the offsets of an empty group are retained
+ * @param retentionCheckMs interval between checks for expired offsets
+ * @param commitTimeoutMs how long a commit waits for replication
+ * @param requiredAcks the acks that a commit requires; -1 for the full ISR
+ * @param loadBufferBytes the read size when loading a partition
+ * @param metadataMaxBytes maximum size of a commit's metadata
  */
 public record OffsetsSettings(
     int partitionCount,
@@ -35,14 +35,16 @@ public record OffsetsSettings(
       throw new ConfigException(
           "offsets.commit.required.acks: "
               + acks
-              + " (expected: from -1 to offsets.topic.replication.factor, "
+              + " is out of range. It must be from -1 to offsets.topic.replication.factor ("
               + replicationFactor
               + ")");
     }
     int codec = settings.getInt("offsets.topic.compression.codec");
     if (codec < 0 || codec >= CODEC_COUNT) {
       throw new ConfigException(
-          "offsets.topic.compression.codec: " + codec + " (expected: from 0 to 4)");
+          "offsets.topic.compression.codec: "
+              + codec
+              + " is not a codec id. Use 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)");
     }
     return new OffsetsSettings(
         settings.getInt("offsets.topic.num.partitions"),

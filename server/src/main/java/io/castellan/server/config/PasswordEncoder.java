@@ -20,34 +20,36 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts passwords that are to stand in ZooKeeper, in the form of stock: {@code name:value}
- * pairs, which say everything that it takes to read them again but the secret. For any thread; each
- * call computes for milliseconds, so that guessing takes long.
+ * Encrypts passwords for storage in ZooKeeper in Apache Kafka's format: {@code name:value} pairs
+ * with everything needed for decryption except the secret. Thread-safe. Each call deliberately
+ * takes milliseconds, to slow down guessing.
  *
- * <p>Source: KIP-226, and what the tools of 2.7.2 and 3.4.1 write.
+ * <p>The format follows KIP-226 and the output of the tools of Apache Kafka 2.7.2 and 3.4.1.
  *
- * @param secret what keys follow from; secret
- * @param keyFactory the algorithm by which they do
- * @param cipher the algorithm that encrypts
- * @param keyBits how long keys are
- * @param iterations how often the key factory goes round
+ * @param secret the secret that keys are derived from
+ * @param keyFactory the key derivation algorithm
+ * @param cipher the cipher algorithm
+ * @param keyBits the key length
+ * @param iterations the key derivation's iteration count
  */
 record PasswordEncoder(
     String secret, String keyFactory, String cipher, int keyBits, int iterations) {
   private static final int SALT_BYTES = 256;
   private static final String KEY_FACTORY = "PBKDF2WithHmacSHA512";
 
-  /** Of what stands in ZooKeeper, so that nobody who writes there can hold a thread for hours. */
+  /**
+   * Limit for stored values, so that a value written to ZooKeeper cannot occupy a thread for hours.
+   */
   private static final int MAX_ITERATIONS = 10_000_000;
 
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /**
-   * As the keys {@code password.encoder.*} say.
+   * Creates an encoder from the {@code password.encoder.*} keys.
    *
-   * @param secretKey the name of the key that holds the secret
-   * @return null when there is no secret
-   * @throws ConfigException when an algorithm is not known
+   * @param secretKey the config key that holds the secret
+   * @return null if no secret is configured
+   * @throws ConfigException if an algorithm is not supported
    */
   static @Nullable PasswordEncoder of(Settings settings, String secretKey) {
     String secret = settings.text(secretKey);
@@ -76,13 +78,18 @@ record PasswordEncoder(
 
   private static ConfigException unknown(String what, @Nullable String name) {
     return new ConfigException(
-        "password.encoder." + what + ".algorithm: " + name + " (expected: one that the JVM knows)");
+        "password.encoder."
+            + what
+            + ".algorithm: "
+            + name
+            + " is not supported by this JVM. Use another algorithm, or remove the key to use the"
+            + " default");
   }
 
   /**
    * Encrypts a password.
    *
-   * @throws ConfigException when the cipher cannot have a key of the configured length
+   * @throws ConfigException if the cipher does not support the configured key length
    */
   String encode(String password) {
     byte[] salt = new byte[SALT_BYTES];
@@ -109,14 +116,15 @@ record PasswordEncoder(
             "initializationVector", text(used.getParameterSpec(IvParameterSpec.class).getIV()));
       }
     } catch (GeneralSecurityException e) {
-      throw new ConfigException("password.encoder: cannot encrypt (" + e.getMessage() + ")");
+      throw new ConfigException(
+          "Cannot encrypt the password. Check the password.encoder keys (" + e.getMessage() + ")");
     }
     return parts.entrySet().stream()
         .map(part -> part.getKey() + ":" + part.getValue())
         .collect(Collectors.joining(","));
   }
 
-  /** Decrypts a password; null when it is damaged, or was encrypted by another secret. */
+  /** Decrypts a password. Returns null if it is corrupt or was encrypted with another secret. */
   @Nullable String decode(String encoded) {
     Map<String, String> parts = new LinkedHashMap<>();
     for (String part : encoded.split(",", -1)) {
@@ -148,7 +156,7 @@ record PasswordEncoder(
           parameters);
       String password =
           new String(decrypting.doFinal(bytes(parts, "encryptedPassword")), StandardCharsets.UTF_8);
-      // By another secret one decryption in 256 ends well.
+      // With the wrong secret, about 1 in 256 decryptions still has valid padding.
       return password.length() == number(parts, "passwordLength") ? password : null;
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return null;
@@ -172,7 +180,7 @@ record PasswordEncoder(
   private static String part(Map<String, String> parts, String name) {
     String part = parts.get(name);
     if (part == null) {
-      throw new IllegalArgumentException("missing: " + name);
+      throw new IllegalArgumentException("The encoded password is missing the field " + name);
     }
     return part;
   }
@@ -189,7 +197,7 @@ record PasswordEncoder(
     return Base64.getEncoder().encodeToString(bytes);
   }
 
-  /** Everything but the secret. */
+  /** Omits the secret. */
   @Override
   public String toString() {
     return "PasswordEncoder[keyFactory="

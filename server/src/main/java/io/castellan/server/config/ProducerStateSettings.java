@@ -1,13 +1,13 @@
 package io.castellan.server.config;
 
 /**
- * How long the state of idempotent producers is kept.
+ * Expiration config for the state of idempotent producers.
  *
- * @param expirationMs after how long an idle producer is forgotten
- * @param expirationCheckMs how often idle ones are looked for
+ * @param expirationMs idle time after which a producer id expires
+ * @param expirationCheckMs interval between checks for expired producer ids
  */
 public record ProducerStateSettings(long expirationMs, long expirationCheckMs) {
-  /** As they count now: the cluster may change the first at run time. */
+  /** Reads the current values. The expiration time can be updated dynamically. */
   public static ProducerStateSettings of(Settings settings) {
     return new ProducerStateSettings(
         settings.getLong("producer.id.expiration.ms"),

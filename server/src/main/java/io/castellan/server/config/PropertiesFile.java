@@ -9,8 +9,8 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * Java's properties syntax, exactly as Apache's servers read it. This is for text that programs
- * write; {@link ConfigFile} reads what operators write.
+ * Parses Java properties syntax exactly as Apache's servers do. This is for machine-written text;
+ * {@link ConfigFile} reads files that operators write.
  */
 final class PropertiesFile {
   private PropertiesFile() {}
@@ -18,13 +18,16 @@ final class PropertiesFile {
   /**
    * Reads a file as {@link #parseOrEmpty} does.
    *
-   * @throws ConfigException naming the file, when it cannot be read
+   * @throws ConfigException naming the file, if it cannot be read
    */
   static Map<String, String> read(Path file) {
     return parseOrEmpty(TextFile.read(file).bytes());
   }
 
-  /** The entries of ISO-8859-1 text, of duplicates the last; none if the syntax is invalid. */
+  /**
+   * Parses ISO-8859-1 text, where the last duplicate wins. Returns an empty map if the syntax is
+   * invalid.
+   */
   static Map<String, String> parseOrEmpty(byte[] bytes) {
     Properties properties = new Properties();
     try {
@@ -36,16 +39,16 @@ final class PropertiesFile {
   }
 
   /**
-   * Reads what stands in such a file.
+   * Parses properties text.
    *
-   * @throws ConfigException when it is not in properties syntax
+   * @throws ConfigException if the syntax is invalid
    */
   static Map<String, String> parse(String text) {
     Properties properties = new Properties();
     try {
       properties.load(new StringReader(text));
     } catch (IOException | IllegalArgumentException e) {
-      throw new ConfigException("not in properties syntax: " + e.getMessage());
+      throw new ConfigException("Invalid properties syntax: " + e.getMessage());
     }
     return entries(properties);
   }

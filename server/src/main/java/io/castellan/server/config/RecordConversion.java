@@ -1,16 +1,15 @@
 package io.castellan.server.config;
 
 /**
- * How records are compressed anew and converted between formats, where they cannot stay as they
- * came.
+ * Topic config for recompressing records and converting them between message formats.
  *
  * @param gzipLevel {@code compression.gzip.level}: -1 or 1 to 9
  * @param lz4Level {@code compression.lz4.level}: 1 to 17
  * @param zstdLevel {@code compression.zstd.level}: -131072 to 22
- * @param maxDecompressedBytes {@code max.decompressed.message.bytes}: the largest record, expanded,
- *     that is taken in a compressed batch
- * @param downConversion {@code message.downconversion.enable}: whether batches are rewritten for
- *     consumers of older formats
+ * @param maxDecompressedBytes {@code max.decompressed.message.bytes}: the maximum decompressed size
+ *     of a record in a compressed batch
+ * @param downConversion {@code message.downconversion.enable}: whether batches are down-converted
+ *     for older consumers
  */
 public record RecordConversion(
     int gzipLevel, int lz4Level, int zstdLevel, int maxDecompressedBytes, boolean downConversion) {

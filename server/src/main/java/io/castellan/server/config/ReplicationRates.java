@@ -6,9 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fast a broker may fill and move replicas (KIP-73, KIP-113), as {@code
- * kafka-reassign-partitions.sh --throttle} sets it: keys that the cluster has and no
- * server.properties. As in stock they are told as read-only, and can be set.
+ * The replication throttle rates (KIP-73, KIP-113) that {@code kafka-reassign-partitions.sh
+ * --throttle} sets. These keys exist only in the dynamic config, not in server.properties. As in
+ * Apache Kafka, they are described as read-only but can be set.
  */
 public final class ReplicationRates {
   private static final Map<String, ConfigKey> KEYS =
@@ -32,18 +32,18 @@ public final class ReplicationRates {
         List.of(),
         "3.9",
         KeyEffect.OBEYED,
-        "How many bytes of replicas a broker may copy in a second " + where + ".");
+        "The maximum bytes per second that a broker replicates " + where + ".");
   }
 
-  /** The key of that name, or null. */
+  /** Returns the key with this name, or null. */
   static @Nullable ConfigKey find(String name) {
     return KEYS.get(name);
   }
 
   /**
-   * Look at the rates among a broker's settings.
+   * Validates the throttle rates in a broker's dynamic config.
    *
-   * @throws ConfigException in stock's words
+   * @throws ConfigException with Apache Kafka's wording
    */
   public static void check(Map<String, String> settings) {
     for (ConfigKey key : KEYS.values()) {

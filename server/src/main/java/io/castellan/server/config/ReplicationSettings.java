@@ -3,19 +3,19 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How replicas keep up with each other.
+ * The replica fetcher and ISR config.
  *
- * @param lagTimeMs a follower that has not caught up for longer is not in sync
- * @param fetchersPerLeader how many connections a follower has to each leader
- * @param fetchWaitMs how long a leader without news may keep a fetch
- * @param fetchMinBytes how much a fetch waits for
- * @param partitionBytes the most that a fetch brings of one partition, beyond its first batch
- * @param responseBytes the most that a fetch brings in all, beyond its first batch
- * @param fetchBackoffMs how long to leave alone what has only an error to tell
- * @param socketTimeoutMs how long a leader may take to answer
- * @param throttleWindows over how many windows the rate of throttled replication is measured
- * @param throttleWindowSeconds how long each of them is
- * @param readsNearby whether consumers are sent to replicas in their racks (KIP-392)
+ * @param lagTimeMs a follower that has not caught up for this long is removed from the ISR
+ * @param fetchersPerLeader the number of connections from a follower to each leader
+ * @param fetchWaitMs how long a leader may hold a fetch when there is no new data
+ * @param fetchMinBytes the minimum amount of data that a fetch waits for
+ * @param partitionBytes maximum bytes fetched per partition, except for the first batch
+ * @param responseBytes maximum bytes per fetch response, except for the first batch
+ * @param fetchBackoffMs backoff for a partition after a fetch error
+ * @param socketTimeoutMs timeout for a leader's response
+ * @param throttleWindows the number of sample windows for replication throttling
+ * @param throttleWindowSeconds the length of each sample window
+ * @param readsNearby whether consumers are directed to a replica in their own rack (KIP-392)
  */
 public record ReplicationSettings(
     int lagTimeMs,
@@ -33,8 +33,8 @@ public record ReplicationSettings(
       "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
   static ReplicationSettings of(Settings settings) {
-    // As in stock: the leader's answer would come too late, or followers leave the ISR of idle
-    // partitions and join it again for ever.
+    // As in Apache Kafka. Otherwise fetches would time out, or followers of idle partitions would
+    // keep leaving and rejoining the ISR.
     checkWait(settings, "replica.socket.timeout.ms");
     checkWait(settings, "replica.lag.time.max.ms");
     checkCompression(settings);
@@ -59,9 +59,9 @@ public record ReplicationSettings(
       throw new ConfigException(
           "replica.fetch.wait.max.ms: "
               + waitMs
-              + " (expected: <= "
+              + " is too large. It must be at most "
               + limit
-              + ", "
+              + " ("
               + limitMs
               + ")");
     }
@@ -72,10 +72,9 @@ public record ReplicationSettings(
     if (settings.getText("compression.type").equals("zstd")
         && !InterBrokerVersion.of(version).isAtLeast("2.1-IV0")) {
       throw new ConfigException(
-          "compression.type: zstd (expected: another, as followers do not know it by"
-              + " inter.broker.protocol.version "
-              + version
-              + ")");
+          "compression.type: zstd requires inter.broker.protocol.version 2.1 or later. Use another"
+              + " codec, or raise the version from "
+              + version);
     }
   }
 
@@ -84,9 +83,9 @@ public record ReplicationSettings(
       throw new ConfigException(
           "replica.selector.class: "
               + selector
-              + " (expected: unset or "
+              + " is not supported. Castellan cannot load Apache Kafka plugins; use "
               + RACK_AWARE
-              + ", as classes written for stock cannot be loaded)");
+              + " or remove the key");
     }
     return selector != null;
   }

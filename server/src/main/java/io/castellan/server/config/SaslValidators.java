@@ -5,8 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses settings that ask for a way of validating SASL credentials that Castellan does not have.
- * Ignoring them would admit clients that the operator meant to keep out.
+ * Rejects a config that asks for a way of validating SASL credentials that Castellan does not
+ * support. Ignoring it would admit clients that the operator meant to keep out.
  */
 final class SaslValidators {
   private static final String HANDLER = "sasl.server.callback.handler.class";
@@ -55,7 +55,10 @@ final class SaslValidators {
       }
     } else if (isCustom(keys, mechanism, HANDLER, keys.ofMechanism(mechanism, HANDLER))) {
       // Apache Kafka, too, reads this key only with a listener and mechanism prefix.
-      throw new ConfigException(HANDLER + ": classes written for stock cannot be loaded");
+      throw new ConfigException(
+          HANDLER
+              + " names a custom class, but Castellan cannot load Apache Kafka plugins. Remove the"
+              + " key to use the built-in handler");
     }
   }
 

@@ -8,30 +8,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line {@code
+ * A zoo.cfg line {@code
  * server.N=host:quorumPort:electionPort[|host:quorumPort:electionPort…][:role][;[clientHost:]clientPort]}.
  *
- * @param id N
- * @param addresses at least one (ZOOKEEPER-3188 allows several)
- * @param observer whether it has no vote
- * @param client where it listens for clients, when the line says so; an empty host is all
- *     interfaces
+ * @param id the server id, N
+ * @param addresses at least one address (ZOOKEEPER-3188 allows several)
+ * @param observer whether the server is a non-voting observer
+ * @param client the client address, if the line has one; an empty host means all interfaces
  */
 public record ServerLine(
     long id, List<Address> addresses, boolean observer, @Nullable Client client) {
   private static final String ALL_INTERFACES = "0.0.0.0";
   private static final String SHAPE = "host:port:port[:participant|observer][;[host:]port]";
 
-  /** One address of a server for its peers. */
+  /** One of a server's addresses for quorum and election traffic. */
   public record Address(String host, int quorumPort, int electionPort) {}
 
-  /** The address for clients. */
+  /** A server's client address. */
   public record Client(String host, int port) {}
 
   /**
-   * Reads the value of a line.
+   * Parses the value of a server line.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static ServerLine parse(String key, String text) {
     try {
@@ -43,17 +42,22 @@ public record ServerLine(
       for (String peer : peers.split("\\|", -1)) {
         List<String> parts = split(peer.trim());
         if (parts.size() < 3 || parts.size() > 4) {
-          throw new ConfigException(key + ": " + text + " (expected: " + SHAPE + ")");
+          throw new ConfigException(key + ": " + text + " is not in the format " + SHAPE);
         }
         Address address = new Address(parts.get(0), port(parts.get(1)), port(parts.get(2)));
         if (address.quorumPort() == address.electionPort()) {
-          throw new ConfigException(key + ": " + text + " (expected: two different ports)");
+          throw new ConfigException(
+              key
+                  + ": "
+                  + text
+                  + " uses the same port twice. The quorum port and the election port must differ");
         }
         addresses.add(address);
         role = parts.size() == 4 ? parts.get(3).toLowerCase(Locale.ROOT) : role;
       }
       if (!role.equals("participant") && !role.equals("observer")) {
-        throw new ConfigException(key + ": role " + role + " (expected: participant or observer)");
+        throw new ConfigException(
+            key + ": role " + role + " is not valid. Use participant or observer");
       }
       return new ServerLine(
           id,
@@ -62,11 +66,18 @@ public record ServerLine(
           semicolon < 0 ? null : client(text.substring(semicolon + 1).trim()));
     } catch (NumberFormatException e) {
       throw new ConfigException(
-          key + ": " + text + " (expected: " + SHAPE + ", ports from 0 to 65535)");
+          key
+              + ": "
+              + text
+              + " is not in the format "
+              + SHAPE
+              + ", with a numeric server id and ports from 0 to 65535");
     }
   }
 
-  /** The line's value as stock writes it: the role always, the addresses by their hosts. */
+  /**
+   * Returns the value as Apache ZooKeeper writes it, with an explicit role and sorted addresses.
+   */
   public String text() {
     List<String> hosts = new ArrayList<>();
     for (Address address : addresses) {
@@ -82,7 +93,7 @@ public record ServerLine(
     return text + ";" + bracketed(host) + ":" + client.port();
   }
 
-  /** Whether learners find this server where the other line has it. */
+  /** Returns whether both lines have the same quorum addresses, which learners connect to. */
   public boolean leadsWhere(ServerLine other) {
     return placesToLead().equals(other.placesToLead());
   }
@@ -109,12 +120,12 @@ public record ServerLine(
   private static int port(String text) {
     int port = Integer.parseInt(text);
     if (port < 0 || port > 65535) {
-      throw new NumberFormatException("port out of range: " + text);
+      throw new NumberFormatException("Port is out of range: " + text);
     }
     return port;
   }
 
-  /** At the colons outside brackets; an IPv6 address loses its brackets. */
+  /** Splits at the colons outside brackets, and removes the brackets of an IPv6 address. */
   private static List<String> split(String text) {
     List<String> parts = new ArrayList<>();
     String rest = text;

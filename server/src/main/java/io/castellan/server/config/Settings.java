@@ -8,11 +8,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of one table's keys: what was set, above the defaults. Immutable.
+ * The configured values and defaults for the keys of one {@link ConfigTable}. Immutable.
  *
- * <p>Every set value is checked when an instance is made, so a typed getter cannot fail on what an
- * operator wrote. Asking for a key that the table has not, or by the wrong type, is an error of the
- * program.
+ * <p>Every configured value is validated on construction, so a typed getter cannot fail on operator
+ * input. Requesting a key that is not in the table, or with the wrong type, is a programming error.
  */
 public final class Settings {
   static final String LISTENER_PREFIX = "listener.name.";
@@ -35,21 +34,21 @@ public final class Settings {
   }
 
   /**
-   * Values above a table's own defaults.
+   * Creates a config that uses the table's defaults.
    *
-   * @param originals what was set, as text; unknown keys are kept and not checked
-   * @throws ConfigException naming the first key whose value is wrong
+   * @param originals the configured values as text; unknown keys are kept without validation
+   * @throws ConfigException naming the first key with an invalid value
    */
   public static Settings of(ConfigTable table, Map<String, String> originals) {
     return new Settings(table, originals, ConfigKey::defaultText, FileNotes.NONE);
   }
 
-  /** The same, for values that were read from a file. */
+  /** Creates a config for values read from a file. */
   static Settings ofFile(ConfigTable table, Map<String, String> originals, FileNotes notes) {
     return new Settings(table, originals, ConfigKey::defaultText, notes);
   }
 
-  /** The same, above defaults that come from elsewhere. */
+  /** Creates a config whose defaults come from the given function. */
   static Settings of(
       ConfigTable table,
       Map<String, String> originals,
@@ -58,9 +57,9 @@ public final class Settings {
   }
 
   /**
-   * Fails unless a key may have a value; one that is not known may have any.
+   * Validates a value. Any value is accepted for an unknown key.
    *
-   * @throws ConfigException naming key, value and expectation
+   * @throws ConfigException naming the key, the value and the requirement
    */
   public void check(String name, String text) {
     ConfigKey key = table.find(withoutListener(name));
@@ -70,27 +69,26 @@ public final class Settings {
   }
 
   /**
-   * The key behind {@code listener.name.<listener>.<key>} or {@code
-   * listener.name.<listener>.<mechanism>.<key>}, which has the same type and range; others as they
-   * are.
+   * Strips the prefix from {@code listener.name.<listener>.<key>} or {@code
+   * listener.name.<listener>.<mechanism>.<key>}. Other names are returned unchanged.
    */
   static String withoutListener(String name) {
     int dot = name.startsWith(LISTENER_PREFIX) ? name.indexOf('.', LISTENER_PREFIX.length()) : -1;
     return dot < 0 ? name : ListenerKeys.withoutMechanism(name.substring(dot + 1));
   }
 
-  /** The listener in {@code listener.name.<listener>.<key>}; null in other names. */
+  /** Returns the listener in {@code listener.name.<listener>.<key>}, or null for other names. */
   static @Nullable String listenerOf(String name) {
     int dot = name.startsWith(LISTENER_PREFIX) ? name.indexOf('.', LISTENER_PREFIX.length()) : -1;
     return dot < 0 ? null : name.substring(LISTENER_PREFIX.length(), dot);
   }
 
-  /** A text as the value of a key, which was checked when this instance was made. */
+  /** Converts an already validated value to the key's type. */
   Object parse(String name, String text) {
     return table.get(name).type().parse(name, text);
   }
 
-  /** What was set, as text, by key; with passwords in it. */
+  /** Returns the configured values as text, including passwords. */
   public Map<String, String> originals() {
     return originals;
   }
@@ -99,53 +97,53 @@ public final class Settings {
     return notes;
   }
 
-  /** The table that these values belong to. */
+  /** Returns the table that defines the keys. */
   public ConfigTable table() {
     return table;
   }
 
-  /** Whether the key was set, and not to its default by leaving it out. */
+  /** Returns whether the key was set explicitly. */
   public boolean isSet(String name) {
     return originals.containsKey(name);
   }
 
-  /** The value as text, or null when it is unset and has no default. */
+  /** Returns the value as text, or null if it is unset and has no default. */
   public @Nullable String text(String name) {
     String set = originals.get(name);
     return set != null ? set : defaults.apply(table.get(name));
   }
 
-  /** The value of a key that may be unset. */
+  /** Returns the value of a STRING key, or null if it has none. */
   public @Nullable String getString(String name) {
     return (String) value(name);
   }
 
-  /** The value of a BOOLEAN key. */
+  /** Returns the value of a BOOLEAN key. */
   public boolean getBoolean(String name) {
     return (Boolean) required(name);
   }
 
-  /** The value of an INT or SHORT key. */
+  /** Returns the value of an INT or SHORT key. */
   public int getInt(String name) {
     return ((Number) required(name)).intValue();
   }
 
-  /** The value of a LONG, INT or SHORT key. */
+  /** Returns the value of a LONG, INT or SHORT key. */
   public long getLong(String name) {
     return ((Number) required(name)).longValue();
   }
 
-  /** The value of a DOUBLE key. */
+  /** Returns the value of a DOUBLE key. */
   public double getDouble(String name) {
     return ((Number) required(name)).doubleValue();
   }
 
-  /** The value of a STRING key that always has one. */
+  /** Returns the value of a STRING key that always has one. */
   public String getText(String name) {
     return (String) required(name);
   }
 
-  /** The value of a LIST key; empty when unset. */
+  /** Returns the value of a LIST key, or an empty list if it is unset. */
   @SuppressWarnings("unchecked") // ValueType.LIST parses to a list of strings
   public List<String> getList(String name) {
     Object value = value(name);
@@ -154,19 +152,20 @@ public final class Settings {
 
   private @Nullable Object value(String name) {
     String text = text(name);
-    // What was set has been checked, and some defaults of stock are outside their own range.
+    // No range check: configured values are already validated, and some Apache defaults are outside
+    // their own range.
     return text == null ? null : table.get(name).type().parse(name, text);
   }
 
   private Object required(String name) {
     Object value = value(name);
     if (value == null) {
-      throw new IllegalStateException("key without a value: " + name);
+      throw new IllegalStateException("Config key has no value: " + name);
     }
     return value;
   }
 
-  /** The names of the keys that were set; no values, for there may be passwords among them. */
+  /** Lists only the configured keys, because the values may include passwords. */
   @Override
   public String toString() {
     return "Settings" + originals.keySet();

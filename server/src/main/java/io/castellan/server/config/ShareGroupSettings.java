@@ -3,12 +3,12 @@ package io.castellan.server.config;
 import java.util.List;
 
 /**
- * Share groups (KIP-932). What a group may set for itself, and what may change while the broker
- * runs, is read where groups are.
+ * Broker config for share groups (KIP-932). Per-group overrides and dynamic keys are read by the
+ * group coordinator.
  *
- * @param served whether there are any
- * @param maxSize the most members of one group
- * @param maxSessions how many members may read from this broker at a time
+ * @param served whether share groups are enabled
+ * @param maxSize maximum number of members in a group
+ * @param maxSessions maximum number of share sessions on this broker
  */
 public record ShareGroupSettings(boolean served, int maxSize, int maxSessions) {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
@@ -16,7 +16,7 @@ public record ShareGroupSettings(boolean served, int maxSize, int maxSessions) {
   static ShareGroupSettings of(Settings settings) {
     GroupBounds.checkInherited("share.", settings);
     return new ShareGroupSettings(
-        // 4.x serves them whatever stands here, and its default does not name them.
+        // Apache Kafka 4.x enables share groups regardless of this key, and its default omits them.
         !settings.isSet(PROTOCOLS) || !settings.getList(PROTOCOLS).equals(List.of("classic")),
         settings.getInt("group.share.max.size"),
         settings.getInt("group.share.max.share.sessions"));

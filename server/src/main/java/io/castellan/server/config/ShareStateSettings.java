@@ -1,17 +1,17 @@
 package io.castellan.server.config;
 
 /**
- * The coordinator of what share groups have done, and the topic that holds it (KIP-932).
+ * Config for the share coordinator and the {@code __share_group_state} topic (KIP-932).
  *
- * @param partitionCount of {@code __share_group_state}, when it is created
- * @param replicationFactor of {@code __share_group_state}, when it is created
- * @param minInsyncReplicas of {@code __share_group_state}, when it is created
- * @param segmentBytes the segment size of {@code __share_group_state}
- * @param loadBufferBytes how many bytes are read at once when a partition is loaded
- * @param writeTimeoutMs how long a record may take to be on all replicas in sync
- * @param updatesPerSnapshot how many records may build on one that is complete
- * @param pruneIntervalMs how often the start of the log is deleted, if it has grown
- * @param compressionCodec the number of the codec that it is written in
+ * @param partitionCount the partition count to create the topic with
+ * @param replicationFactor the replication factor to create the topic with
+ * @param minInsyncReplicas the {@code min.insync.replicas} to create the topic with
+ * @param segmentBytes the topic's segment size
+ * @param loadBufferBytes the read size when loading a partition
+ * @param writeTimeoutMs timeout for replicating a record to the ISR
+ * @param updatesPerSnapshot the number of update records between snapshot records
+ * @param pruneIntervalMs interval at which obsolete records are deleted from the start of the log
+ * @param compressionCodec the codec id of the topic's batches
  */
 public record ShareStateSettings(
     int partitionCount,

@@ -6,22 +6,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a connection of a Kafka client gets.
+ * Socket options and connection limits for Kafka clients.
  *
- * @param sendBufferBytes SO_SNDBUF; -1, also where the key is not given, leaves it to the system
- * @param receiveBufferBytes SO_RCVBUF; likewise
- * @param requestMaxBytes the longest request
- * @param backlog how many connections may wait to be accepted; likewise
- * @param eventLoops how many threads carry the connections
- * @param maxIdleMs after how long without a request a connection is closed; negative for never
- * @param maxConnections the most connections in all
- * @param maxConnectionsPerIp the most connections from one address
- * @param maxConnectionsByHost exceptions from that, by host name or address
- * @param connectionRate the most connections accepted in a second
- * @param maxConnectionsByListener bounds of single listeners, by their names
- * @param connectionRateByListener likewise
- * @param queuedMaxRequests how many produce requests may wait to be written
- * @param queuedMaxBytes how large they may be together; 0 or less for a share of the memory
+ * @param sendBufferBytes SO_SNDBUF; -1 for the OS default, which also applies if the key is not set
+ * @param receiveBufferBytes SO_RCVBUF; -1 for the OS default
+ * @param requestMaxBytes maximum request size
+ * @param backlog the listen backlog; -1 for the OS default
+ * @param eventLoops the number of network threads
+ * @param maxIdleMs idle time after which a connection is closed; negative for never
+ * @param maxConnections maximum number of connections to the broker
+ * @param maxConnectionsPerIp maximum number of connections from one address
+ * @param maxConnectionsByHost overrides of the per-address limit, by host name or address
+ * @param connectionRate maximum number of connections accepted per second
+ * @param maxConnectionsByListener connection limits by listener name
+ * @param connectionRateByListener connection rate limits by listener name
+ * @param queuedMaxRequests maximum number of produce requests waiting to be written
+ * @param queuedMaxBytes maximum total size of those requests; 0 or less to derive it from the
+ *     available memory
  */
 public record SocketLimits(
     int sendBufferBytes,
@@ -41,16 +42,17 @@ public record SocketLimits(
   private static final String LOOPS = "castellan.network.threads";
 
   /**
-   * Takes them from a broker's settings, those of the file or those that count now.
+   * Reads the limits from the static or the effective broker config.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static SocketLimits of(Settings settings) {
     Map<String, Integer> byHost = overrides(settings.getText("max.connections.per.ip.overrides"));
     int perIp = settings.getInt("max.connections.per.ip");
     if (perIp == 0 && byHost.isEmpty()) {
       throw new ConfigException(
-          "max.connections.per.ip: 0 (expected: > 0, or max.connections.per.ip.overrides set)");
+          "max.connections.per.ip: 0 would reject every connection. Use a positive value, or set"
+              + " max.connections.per.ip.overrides");
     }
     long queuedMaxBytes = settings.getLong("queued.max.request.bytes");
     int requestMaxBytes = settings.getInt("socket.request.max.bytes");
@@ -58,7 +60,7 @@ public record SocketLimits(
       throw new ConfigException(
           "queued.max.request.bytes: "
               + queuedMaxBytes
-              + " (expected: <= 0, or >= socket.request.max.bytes, "
+              + " is too small. It must be -1 or at least socket.request.max.bytes ("
               + requestMaxBytes
               + ")");
     }
@@ -80,33 +82,34 @@ public record SocketLimits(
   }
 
   /**
-   * A size is only set where an operator asked for it. Stock's buffers of 100 KiB cost a fast
-   * reader many more system calls than one that the system lets grow. Its backlog of 50 overflows
-   * when clients come together, as after a restart: those left out try again only after a second.
+   * Returns a size only if the operator set it. Apache Kafka's default 100 KiB buffers cost a fast
+   * consumer many more system calls than OS auto-tuning does. Its default backlog of 50 overflows
+   * when many clients connect at once, as after a restart, and the dropped clients retry only after
+   * a second.
    */
   private static int givenOrSystems(Settings settings, String key) {
     return settings.isSet(key) ? settings.getInt(key) : -1;
   }
 
   /**
-   * One core is left to lanes, compilers and the system: loops that wait for a core wake each other
-   * for nothing. {@code num.network.threads} has no say, since a loop here also does what stock's
-   * {@code num.io.threads} do, and most files still have the 3 of stock's sample.
+   * Returns the number of event loops. By default one core is left for lanes, the JIT compiler and
+   * the OS, because loops that compete for a core cause needless wake-ups. {@code
+   * num.network.threads} is ignored, since an event loop also does the work of Apache Kafka's
+   * {@code num.io.threads}, and most files still have the sample value of 3.
    *
-   * @param asked what the system property says
+   * @param asked the system property's value, or null
    */
   static int eventLoops(@Nullable String asked, int cores) {
     if (asked == null) {
       return Math.max(1, cores - 1);
     }
     if (!asked.matches("[1-9][0-9]{0,2}")) {
-      throw new ConfigException(
-          "-D" + LOOPS + ": " + asked + " (expected: a number from 1 to 999)");
+      throw new ConfigException("-D" + LOOPS + ": " + asked + " is not a number from 1 to 999");
     }
     return Integer.parseInt(asked);
   }
 
-  /** The values of {@code listener.name.<listener>.<key>}; names of listeners are upper case. */
+  /** Returns the values of {@code listener.name.<listener>.<key>} by upper-case listener name. */
   private static Map<String, Integer> byListener(Settings settings, String key) {
     Map<String, Integer> byListener = new TreeMap<>();
     settings
@@ -134,7 +137,9 @@ public record SocketLimits(
               Integer.valueOf(entry.substring(colon + 1).trim()));
         } catch (NumberFormatException e) {
           throw new ConfigException(
-              "max.connections.per.ip.overrides: " + entry.trim() + " (expected: host:count)");
+              "max.connections.per.ip.overrides: "
+                  + entry.trim()
+                  + " is not in the format host:count");
         }
       }
     }

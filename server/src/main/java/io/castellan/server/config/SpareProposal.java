@@ -7,27 +7,27 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration that has no place beside zoo.cfg, as when that lies in a directory that a
- * container is given to read: it is kept in {@code dataDir}, or a member would acknowledge what it
- * forgets with its process.
+ * Stores a proposed ensemble config in {@code dataDir} when it cannot be written next to zoo.cfg,
+ * for example in a container's read-only config directory. Otherwise a member would acknowledge a
+ * proposal that it forgets on restart.
  *
- * <p>It counts only as long as the other files say what they said when it was written. Who edits
- * them by hand, for a majority is lost perhaps, has the last word.
+ * <p>The file is valid only while the config files still have the membership that they had when it
+ * was written, so a manual edit, for example after losing a quorum, takes precedence.
  */
 public final class SpareProposal {
   private static final String BESIDE = "# beside ";
 
   private SpareProposal() {}
 
-  /** The file. */
+  /** Returns the path of the file. */
   public static Path of(Path dataDir) {
     return dataDir.resolve("ensemble.next");
   }
 
   /**
-   * What stands in it.
+   * Returns the contents of the file.
    *
-   * @param inFile what a restart would find in force without it
+   * @param inFile the membership in the config files, which a restart would use without this file
    */
   public static String text(Membership inFile, Membership next) {
     return beside(inFile) + "\n" + next.fileText(true);
@@ -37,7 +37,10 @@ public final class SpareProposal {
     return BESIDE + inFile.fileText(true).replace('\n', ' ');
   }
 
-  /** The later one of the two that may be proposed, if any. */
+  /**
+   * Returns the newer of the proposals in this file and in the {@code .next} file, or null if there
+   * is none.
+   */
   static @Nullable Membership orLater(DynamicFile.Found found, Path dataDir) {
     Membership spare = read(of(dataDir), found.membership());
     Membership proposed = found.proposed();

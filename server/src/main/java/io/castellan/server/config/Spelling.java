@@ -4,13 +4,13 @@ import java.util.Collection;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what a misspelt name was meant to be. */
+/** Suggests the known name that a misspelled name was meant to be. */
 final class Spelling {
   private Spelling() {}
 
   /**
-   * The name within an edit distance of a third of the unknown one's length (at least 2), the
-   * nearest first; or null.
+   * Returns the closest name within an edit distance of a third of the unknown name's length (at
+   * least 2), or null.
    */
   static @Nullable String nearest(String unknown, Collection<String> names) {
     String wanted = unknown.toLowerCase(Locale.ROOT);
@@ -28,7 +28,10 @@ final class Spelling {
     return found;
   }
 
-  /** Insertions, deletions, replacements and swaps of neighbours (optimal string alignment). */
+  /**
+   * Returns the optimal string alignment distance, which counts insertions, deletions,
+   * substitutions and adjacent transpositions.
+   */
   static int distance(String a, String b) {
     int[] beforeLast = new int[b.length() + 1];
     int[] last = new int[b.length() + 1];

@@ -7,11 +7,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The passwords among the settings that ZooKeeper keeps for a broker: encrypted there, as by stock
- * (KIP-226). For any thread that may compute for some milliseconds.
+ * Encrypts and decrypts the passwords in a broker's dynamic config in ZooKeeper, as Apache Kafka
+ * does (KIP-226). Thread-safe, but calls take milliseconds.
  *
- * @param encoder encrypts them; null when there is no secret
- * @param old reads those that were encrypted by the secret before; null when none is named
+ * @param encoder the encoder for the current secret, or null if there is none
+ * @param old the encoder for the previous secret, or null if there is none
  */
 public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable PasswordEncoder old) {
 
@@ -22,9 +22,9 @@ public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable Passw
           .toList();
 
   /**
-   * As server.properties says.
+   * Reads the secrets from server.properties.
    *
-   * @throws ConfigException when an algorithm is not known
+   * @throws ConfigException if an algorithm is not supported
    */
   public static StoredPasswords of(Settings file) {
     return new StoredPasswords(
@@ -32,23 +32,23 @@ public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable Passw
         PasswordEncoder.of(file, "password.encoder.old.secret"));
   }
 
-  /** Whether there is a secret, so that ZooKeeper may keep passwords. */
+  /** Returns whether a secret is configured, which is required to store passwords in ZooKeeper. */
   public boolean areReadable() {
     return encoder != null;
   }
 
   /**
-   * By the end of the name, as in stock: who has forgotten the listener before it has written a
-   * password all the same.
+   * Matches by suffix, as Apache Kafka does, so a password with a missing or wrong prefix is still
+   * encrypted.
    */
   private static boolean isPassword(String name) {
     return NAMES.stream().anyMatch(name::endsWith);
   }
 
   /**
-   * Reads settings as ZooKeeper has them.
+   * Decrypts the passwords in a stored config.
    *
-   * @param unreadable told the names of passwords that cannot be read, which are left out
+   * @param unreadable receives the keys that cannot be decrypted, which are left out of the result
    */
   public Map<String, String> decode(Map<String, String> stored, Consumer<String> unreadable) {
     Map<String, String> plain = new TreeMap<>();
@@ -70,11 +70,11 @@ public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable Passw
   }
 
   /**
-   * Writes settings as ZooKeeper is to have them.
+   * Encrypts the passwords in a config for storage.
    *
-   * @param plain with the passwords as they are
-   * @param stored what ZooKeeper has now, of which stays what has not changed
-   * @throws ConfigException when there are passwords, and no secret to encrypt them by
+   * @param plain the config with plaintext passwords
+   * @param stored the currently stored config; unchanged passwords keep their ciphertext
+   * @throws ConfigException if there are passwords but no secret
    */
   public Map<String, String> encode(Map<String, String> plain, Map<String, String> stored) {
     Map<String, String> encoded = new TreeMap<>();
@@ -84,7 +84,7 @@ public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable Passw
           if (!isPassword(name)) {
             encoded.put(name, value);
           } else if (value.equals(now)) {
-            encoded.put(name, now); // it could not be read
+            encoded.put(name, now); // keep a value that could not be decrypted
           } else if (encoder == null) {
             throw new ConfigException("Password encoder secret not configured");
           } else {
@@ -97,8 +97,8 @@ public record StoredPasswords(@Nullable PasswordEncoder encoder, @Nullable Passw
   }
 
   /**
-   * What is to take the place of stored settings, because some of their passwords were encrypted by
-   * {@code password.encoder.old.secret}; the same settings when there are none.
+   * Returns the stored config with any password that was encrypted with {@code
+   * password.encoder.old.secret} re-encrypted with the current secret.
    */
   public Map<String, String> renewed(Map<String, String> stored) {
     if (encoder == null || old == null) {

@@ -3,11 +3,11 @@ package io.castellan.server.config;
 import java.util.List;
 
 /**
- * Groups of streams applications (KIP-1071). What a group may set for itself is read where groups
- * are.
+ * Broker config for streams groups (KIP-1071). Per-group overrides are read by the group
+ * coordinator.
  *
- * @param served whether there are any
- * @param maxSize the most members of one group
+ * @param served whether streams groups are enabled
+ * @param maxSize maximum number of members in a group
  */
 public record StreamsGroupSettings(boolean served, int maxSize) {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
@@ -18,7 +18,7 @@ public record StreamsGroupSettings(boolean served, int maxSize) {
     List<String> assignors = settings.getList(ASSIGNORS);
     if (!assignors.equals(List.of("sticky"))) {
       throw new ConfigException(
-          ASSIGNORS + ": " + assignors + " (expected: sticky, which is built in)");
+          ASSIGNORS + ": " + assignors + " is not supported. Use the built-in assignor sticky");
     }
     return new StreamsGroupSettings(
         !settings.isSet(PROTOCOLS) || settings.getList(PROTOCOLS).contains("streams"),

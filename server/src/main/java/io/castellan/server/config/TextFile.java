@@ -18,11 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text file that an operator saved, decoded into lines. All configuration files are decoded here.
+ * A text file saved by an operator, decoded into lines. All config files are decoded by this class.
  *
- * <p>UTF-16 is recognized by its byte order mark or its zero bytes. Any other file is UTF-8 if it
- * is valid as such, else GBK if it looks like Chinese text, else ISO-8859-1. A line of UTF-8 that
- * was pasted into a GBK or ISO-8859-1 file stays UTF-8. Every line encodes back to its own bytes.
+ * <p>UTF-16 is recognized by its byte order mark or its zero bytes. Any other file is read as UTF-8
+ * if it is valid UTF-8, as GBK if it looks like Chinese text, and otherwise as ISO-8859-1. A UTF-8
+ * line that was pasted into a GBK or ISO-8859-1 file is still read as UTF-8. Every line encodes
+ * back to its original bytes.
  */
 public final class TextFile {
   private static final int MAX_BYTES = 4 << 20;
@@ -35,12 +36,13 @@ public final class TextFile {
   /**
    * One line, without its terminator and without the file's byte order mark.
    *
-   * @param charset what it was decoded from
+   * @param charset the charset that the line was decoded with
    */
   public record Line(String text, Charset charset) {
     /**
-     * Returns a part of this line as a program reads it that assumes the given charset. Passwords
-     * keep their meaning this way. No such program can read UTF-16, so that text is unchanged.
+     * Returns part of this line as a program that assumes the given charset would read it, so that
+     * passwords keep the value they have there. UTF-16 text is returned unchanged, because no such
+     * program can read it.
      */
     public String readAs(Charset assumed, String part) {
       return isUtf16(charset) ? part : new String(part.getBytes(charset), assumed);
@@ -100,17 +102,23 @@ public final class TextFile {
       throw new ConfigException(file + ": cannot be read: " + e.getMessage());
     }
     if (bytes.length > MAX_BYTES) {
-      throw new ConfigException(file + ": larger than 4 MiB (expected: a configuration file)");
+      throw new ConfigException(
+          file
+              + ": the file is larger than 4 MiB, which is too large for a configuration file."
+              + " Check the path");
     }
     return new TextFile(bytes);
   }
 
-  /** The lines; line number 1 is at index 0. */
+  /** Returns the lines, with line 1 at index 0. */
   public List<Line> lines() {
     return lines;
   }
 
-  /** Names what keeps Apache's servers from reading the file from its first byte, or null. */
+  /**
+   * Describes the encoding feature that Apache's servers cannot read, or returns null if there is
+   * none.
+   */
   public @Nullable String unsupportedEncoding() {
     if (isUtf16(charset)) {
       return "UTF-16 text";
@@ -118,7 +126,7 @@ public final class TextFile {
     return byteOrderMark ? "byte order mark" : null;
   }
 
-  /** The one warning about a file that an Apache server would read differently. */
+  /** Returns the warning for a file that an Apache server would read differently. */
   public static String differenceWarning(Path file, String product, List<String> differences) {
     int more = differences.size() - MAX_LISTED;
     return file
@@ -131,7 +139,7 @@ public final class TextFile {
         + product;
   }
 
-  /** Whether the character is white space, visible or not: no-break spaces count too. */
+  /** Returns whether the character is whitespace, including no-break and zero-width spaces. */
   public static boolean isBlank(char c) {
     if (c < 0x80) {
       return c == ' ' || c == '\t' || c == '\f';
@@ -139,7 +147,9 @@ public final class TextFile {
     return Character.isSpaceChar(c) || c == '\u200b' || c == '\u2060' || c == BYTE_ORDER_MARK;
   }
 
-  /** The ASCII counterpart of a full-width {@code = : , ; #}; any other character as it is. */
+  /**
+   * Returns the ASCII form of a full-width {@code = : , ; #}, and any other character unchanged.
+   */
   public static char halfWidth(char c) {
     return switch (c) {
       case '＝' -> '=';
@@ -155,14 +165,15 @@ public final class TextFile {
     return bytes;
   }
 
-  /** Encodes lines of this file, and further ASCII lines, as the file was encoded. */
+  /** Encodes lines of this file and added ASCII lines in the file's original encoding. */
   byte[] encode(List<Line> edited) {
     if (isUtf16(charset)) {
       StringBuilder text = new StringBuilder().append(BYTE_ORDER_MARK);
       edited.forEach(line -> text.append(line.text()).append('\n'));
       return text.toString().getBytes(charset);
     }
-    // The mark hides the first key from Apache's servers, so it must not move to another line.
+    // The byte order mark hides the first key from Apache's servers, so it must not move to another
+    // line.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));
@@ -176,7 +187,8 @@ public final class TextFile {
     if (!isValid(line, UTF_8)) {
       return charset;
     }
-    // Some GBK words are also valid two-byte UTF-8. Chinese text in UTF-8 has three bytes a letter.
+    // Some GBK words are also valid two-byte UTF-8. Chinese text in UTF-8 has three bytes per
+    // character.
     boolean twoByte = new String(line, UTF_8).chars().allMatch(c -> c < 0x800);
     return twoByte && charset.name().equals(GBK) && isValid(line, charset) ? charset : UTF_8;
   }
@@ -192,7 +204,7 @@ public final class TextFile {
     if (startsWith(bytes, 0xfe, 0xff)) {
       return UTF_16BE;
     }
-    // Without a mark: ASCII letters leave a zero in every other byte.
+    // Without a byte order mark, ASCII characters have a zero in every other byte.
     int little = 0;
     int big = 0;
     for (int i = 0; i + 1 < bytes.length; i += 2) {
@@ -206,8 +218,9 @@ public final class TextFile {
   }
 
   /**
-   * Most ISO-8859-1 text is valid GBK too. Chinese text has its non-ASCII bytes in pairs, both at
-   * or above 0xA1, and seldom one such pair inside an ASCII word.
+   * Chooses between GBK and ISO-8859-1. Most ISO-8859-1 text is also valid GBK, but Chinese text
+   * has its non-ASCII bytes in pairs, both at or above 0xA1, and rarely has such a pair inside an
+   * ASCII word.
    */
   private static Charset legacyCharset(List<byte[]> lines) {
     if (!Charset.isSupported(GBK)) {

@@ -5,21 +5,24 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The release of ZooKeeper in whose texts four-letter words are answered ({@code
- * castellan.4lw.texts}), for monitors that were written for an old one.
+ * The ZooKeeper release whose four-letter word output is imitated ({@code castellan.4lw.texts}),
+ * for monitoring tools that were written for an older release.
  */
 public enum TextRelease {
-  /** Whole milliseconds, sixteen lines of mntr, every word but two without a whitelist. */
+  /**
+   * Integer latencies and a 16-line mntr. Without a whitelist, all commands except wchp and wchc
+   * are allowed.
+   */
   R3_4("3.4", "3.4.14", Set.of("dirs", "hash")),
-  /** The same milliseconds and lines; sizes of directories; connections in a dump. */
+  /** Like 3.4, but adds directory sizes and lists connections in dump. */
   R3_5("3.5", "3.5.10", Set.of("hash")),
-  /** Everything, as since 3.6. */
+  /** The full output of 3.6 and later. */
   R3_9("3.9", "3.9.6", Set.of());
 
   private final String line;
   private final String version;
 
-  @SuppressWarnings("ImmutableEnumChecker") // made by Set.of
+  @SuppressWarnings("ImmutableEnumChecker") // created by Set.of
   private final Set<String> unknownWords;
 
   TextRelease(String line, String version, Set<String> unknownWords) {
@@ -28,17 +31,17 @@ public enum TextRelease {
     this.unknownWords = unknownWords;
   }
 
-  /** The version that is told. */
+  /** Returns the version string to report. */
   public String version() {
     return version;
   }
 
-  /** Whether this release is as new as the other. */
+  /** Returns whether this release is the given release or later. */
   public boolean isFrom(TextRelease other) {
     return compareTo(other) >= 0;
   }
 
-  /** Whether this release has such a word. */
+  /** Returns whether this release has the command. */
   public boolean knows(String word) {
     return !unknownWords.contains(word);
   }
@@ -52,6 +55,6 @@ public enum TextRelease {
       lines.add(release.line);
     }
     throw new ConfigException(
-        key + ": " + text + " (expected: one of " + String.join(", ", lines) + ")");
+        key + ": " + text + " is not a supported release. Use one of " + String.join(", ", lines));
   }
 }

@@ -3,17 +3,17 @@ package io.castellan.server.config;
 import java.util.List;
 
 /**
- * How one side of TLS connections is set up: of a port, or of the connections that we make.
+ * The TLS config for a listening port or for outgoing connections.
  *
- * @param keys the own key and its certificates
- * @param trust whom to believe; the JVM's own list when none is given
- * @param protocols such as {@code TLSv1.2}; empty for those that the JVM holds safe
- * @param cipherSuites by their standard names; empty for those that the JVM holds safe
- * @param clientCertificates what a port asks of its clients
- * @param names whose certificates must name the host that they come from
- * @param revocation how to find out that a certificate was withdrawn
- * @param reloads whether stores are read anew when their files have changed
- * @param algorithms which JCA implementations to use
+ * @param keys the key store with this side's private key and certificate chain
+ * @param trust the trust store; the JVM's default is used if it is not configured
+ * @param protocols the enabled protocols, such as {@code TLSv1.2}; empty for the JVM's defaults
+ * @param cipherSuites the enabled cipher suites; empty for the JVM's defaults
+ * @param clientCertificates whether a port requests client certificates
+ * @param names the hostname verification config
+ * @param revocation the certificate revocation checks
+ * @param reloads whether the stores are reloaded when their files change
+ * @param algorithms the JCA implementations to use
  */
 public record TlsSettings(
     TlsStore keys,
@@ -26,7 +26,7 @@ public record TlsSettings(
     boolean reloads,
     Algorithms algorithms) {
 
-  /** Settings that use the default algorithms. */
+  /** Creates a config with the default algorithms. */
   public TlsSettings(
       TlsStore keys,
       TlsStore trust,
@@ -48,38 +48,41 @@ public record TlsSettings(
         Algorithms.DEFAULT);
   }
 
-  /** The same, with something else asked of clients. */
+  /** Returns a copy with another client authentication mode. */
   public TlsSettings withClientCertificates(ClientCertificates asked) {
     return new TlsSettings(
         keys, trust, protocols, cipherSuites, asked, names, revocation, reloads, algorithms);
   }
 
-  /** What a port asks of its clients. */
+  /** The client authentication mode of a port. */
   public enum ClientCertificates {
-    /** Nothing. */
+    /** No client certificate is requested. */
     NONE,
-    /** A certificate, if they have one. */
+    /** A client certificate is requested but optional. */
     WANTED,
-    /** A certificate. */
+    /** A client certificate is required. */
     NEEDED
   }
 
   /**
-   * Whose certificates must name the host that they come from.
+   * The hostname verification config.
    *
-   * @param ofServers those of servers that we connect to
-   * @param ofClients those of clients that connect to us
-   * @param lookedUp whether the name service is asked for the name of an address
-   * @param rules how a certificate is compared with a host
+   * @param ofServers whether the certificates of servers are verified against their host
+   * @param ofClients whether the certificates of clients are verified against their host
+   * @param lookedUp whether an address is resolved to a host name by reverse DNS
+   * @param rules how a certificate is matched against a host
    */
   public record Names(boolean ofServers, boolean ofClients, boolean lookedUp, NameRules rules) {
-    /** With the JDK's rules, or ZooKeeper's if reverse lookups are wanted, which the JDK lacks. */
+    /**
+     * Uses the JDK's rules, or ZooKeeper's if reverse lookups are enabled, which the JDK does not
+     * support.
+     */
     public Names(boolean ofServers, boolean ofClients, boolean lookedUp) {
       this(ofServers, ofClients, lookedUp, lookedUp ? NameRules.ZOOKEEPER_LENIENT : NameRules.JDK);
     }
   }
 
-  /** How a certificate is compared with a host. */
+  /** How a certificate is matched against a host. */
   public enum NameRules {
     /** The JDK's HTTPS check, as in Apache Kafka and in Apache ZooKeeper's FIPS mode. */
     JDK,
@@ -96,11 +99,12 @@ public record TlsSettings(
   }
 
   /**
-   * The JCA names that a TLS context is built from.
+   * The JCA algorithm names that an SSLContext is built from.
    *
-   * @param protocol of the context; it selects the protocols only if none are listed
-   * @param provider of the context; empty for the JVM's preferred one
-   * @param secureRandom empty for the JVM's default
+   * @param protocol the context's protocol, which determines the enabled protocols only if none are
+   *     listed
+   * @param provider the context's provider; empty for the JVM's preferred one
+   * @param secureRandom the SecureRandom algorithm; empty for the JVM's default
    */
   public record Algorithms(
       String protocol,
@@ -108,15 +112,15 @@ public record TlsSettings(
       String keyManager,
       String trustManager,
       String secureRandom) {
-    /** What is used when nothing is configured. */
+    /** The algorithms used when none are configured. */
     public static final Algorithms DEFAULT = new Algorithms("TLS", "", "PKIX", "PKIX", "");
   }
 
   /**
-   * How to find out that a certificate was withdrawn.
+   * The certificate revocation checks.
    *
-   * @param byList by the lists that the certificates name
-   * @param byQuestion by asking their issuer (OCSP)
+   * @param byList whether the CRLs named in the certificates are checked
+   * @param byQuestion whether OCSP is used
    */
   public record Revocation(boolean byList, boolean byQuestion) {}
 }

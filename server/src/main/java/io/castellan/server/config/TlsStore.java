@@ -1,17 +1,17 @@
 package io.castellan.server.config;
 
 /**
- * Where private keys, or the certificates that are trusted, come from.
+ * The source of a key store or trust store.
  *
- * @param key what the names of the keys that say so begin with, such as {@code
- *     zookeeper.ssl.keyStore}, for error messages
- * @param location a file; empty for none
- * @param type {@code JKS}, {@code PKCS12}, {@code PEM} or another that the JVM knows; empty to go
- *     by the file's name
- * @param password of the file, empty for none; secret
- * @param passwordFile holds the password instead; empty for none
- * @param keyPassword of the private key where that is another one, empty where not; secret
- * @param pem keys and certificates themselves, in the place of a file; empty for none; secret
+ * @param key the prefix of its config keys, such as {@code zookeeper.ssl.keyStore}, for error
+ *     messages
+ * @param location the file, or empty
+ * @param type {@code JKS}, {@code PKCS12}, {@code PEM} or another type that the JVM supports; empty
+ *     to infer it from the file name
+ * @param password the store password, or empty; secret
+ * @param passwordFile a file that contains the password, or empty
+ * @param keyPassword the private key's password if it differs, otherwise empty; secret
+ * @param pem inline PEM keys and certificates to use instead of a file, or empty; secret
  */
 public record TlsStore(
     String key,
@@ -22,12 +22,12 @@ public record TlsStore(
     String keyPassword,
     String pem) {
 
-  /** Whether there is anything to read. */
+  /** Returns whether a file or inline PEM text is configured. */
   public boolean isGiven() {
     return !location.isEmpty() || !pem.isEmpty();
   }
 
-  /** Everything but the secrets. */
+  /** Omits the secrets. */
   @Override
   public String toString() {
     return "TlsStore[" + key + ", location=" + location + ", type=" + type + "]";

@@ -3,18 +3,21 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delegation tokens (KIP-48).
+ * The delegation token config (KIP-48).
  *
- * @param secretKey what their secrets follow from, the same in all brokers; null where there are no
- *     tokens; secret
- * @param maxLifetimeMs for how long one can be renewed
- * @param renewalMs for how long it lasts from its creation, or a renewal, on
- * @param checkMs how often those that have ended are looked for
+ * @param secretKey the secret that token HMACs are derived from, identical on all brokers; null if
+ *     tokens are disabled
+ * @param maxLifetimeMs the time after which a token can no longer be renewed
+ * @param renewalMs how long a token is valid after its creation or renewal
+ * @param checkMs interval between checks for expired tokens
  */
 public record TokenSettings(
     @Nullable String secretKey, long maxLifetimeMs, long renewalMs, long checkMs) {
 
-  /** As server.properties says; the older name of the key counts where the newer is not set. */
+  /**
+   * Reads the config. {@code delegation.token.master.key} applies if the newer secret key is not
+   * set.
+   */
   public static TokenSettings of(Settings settings) {
     String secretKey = settings.text("delegation.token.secret.key");
     return new TokenSettings(
@@ -24,9 +27,9 @@ public record TokenSettings(
         settings.getLong("delegation.token.expiry.check.interval.ms"));
   }
 
-  /** Everything but the secret. */
+  /** Omits the secret. */
   @Override
   public String toString() {
-    return "TokenSettings[maxLifetimeMs=" + maxLifetimeMs + ", renewalMs=" + renewalMs + "]";
+    return "TokenSettings[maxLifetimeMs=" + maxLifetimeMs + ", expiryTimeMs=" + renewalMs + "]";
   }
 }

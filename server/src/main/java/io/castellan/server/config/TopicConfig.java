@@ -7,32 +7,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one topic's logs are kept: its own settings above the broker's.
+ * The effective log config of one topic: its overrides on top of the broker's defaults.
  *
- * @param compact whether the policy compacts
- * @param delete whether the policy deletes old segments
- * @param deleteRetentionMs how long a tombstone stays in a compacted log
- * @param minCleanableDirtyRatio how much of a log must be uncompacted before it is compacted
- * @param minCompactionLagMs the shortest time that a record stays uncompacted
- * @param maxCompactionLagMs the longest time that it does
- * @param compressionType {@code producer} or a codec's name
- * @param fileDeleteDelayMs how long a removed file stays on disk
- * @param flushMessages how many records may be unforced
- * @param flushMs how long a record may be unforced
- * @param indexIntervalBytes about how many bytes lie between two index entries
- * @param maxMessageBytes the largest batch
- * @param logAppendTime whether records get the broker's time, and not the producer's
- * @param timestampBeforeMaxMs how far a record's time may lie in the past
- * @param timestampAfterMaxMs how far a record's time may lie in the future
- * @param minInsyncReplicas how many replicas must be in sync for acks=all
- * @param preallocate whether a new segment gets its full size at once
- * @param retentionBytes how much is kept; -1 for no limit
- * @param retentionMs how long it is kept; -1 for no limit
+ * @param compact whether the cleanup policy includes compaction
+ * @param delete whether the cleanup policy deletes old segments
+ * @param deleteRetentionMs how long a tombstone is retained in a compacted log
+ * @param minCleanableDirtyRatio the dirty ratio at which a log is compacted
+ * @param minCompactionLagMs the minimum time that a record stays uncompacted
+ * @param maxCompactionLagMs the maximum time that a record stays uncompacted
+ * @param compressionType {@code producer} or a codec name
+ * @param fileDeleteDelayMs delay before a deleted segment's files are removed
+ * @param flushMessages the number of records between fsyncs
+ * @param flushMs the maximum time between fsyncs
+ * @param indexIntervalBytes the approximate number of bytes between index entries
+ * @param maxMessageBytes the maximum batch size
+ * @param logAppendTime whether records get the broker's timestamp instead of the producer's
+ * @param timestampBeforeMaxMs how far a record's timestamp may be in the past
+ * @param timestampAfterMaxMs how far a record's timestamp may be in the future
+ * @param minInsyncReplicas the minimum ISR size for acks=all
+ * @param preallocate whether a new segment file is preallocated
+ * @param retentionBytes the retention size; -1 for no limit
+ * @param retentionMs the retention time; -1 for no limit
  * @param segmentBytes the size at which a segment rolls
- * @param segmentIndexBytes the size at which an index is full
+ * @param segmentIndexBytes the maximum size of an index
  * @param segmentMs the age at which a segment rolls
- * @param segmentJitterMs by how much earlier, at random
- * @param conversion how records are compressed anew and converted
+ * @param segmentJitterMs the maximum random jitter subtracted from that age
+ * @param conversion the recompression and down-conversion config
  */
 public record TopicConfig(
     boolean compact,
@@ -61,11 +61,11 @@ public record TopicConfig(
     RecordConversion conversion) {
 
   /**
-   * The configuration of a topic.
+   * Returns a topic's effective config.
    *
-   * @param overrides the topic's own settings, as they stand in its znode
-   * @param broker the settings of the broker that the rest is inherited from
-   * @throws ConfigException naming key, value and expectation, or the unknown key
+   * @param overrides the topic's overrides, as stored in its znode
+   * @param broker the broker config that supplies the defaults
+   * @throws ConfigException naming the unknown key, or the key and its invalid value
    */
   public static TopicConfig of(Map<String, String> overrides, Settings broker) {
     Settings topic = settings(overrides, broker);
@@ -98,10 +98,10 @@ public record TopicConfig(
   }
 
   /**
-   * Those of a topic's stored settings that can be used. Keys that are not known are passed over in
-   * silence, as another release may have written them.
+   * Returns the valid entries of a topic's stored config. Unknown keys are skipped silently,
+   * because another release may have written them.
    *
-   * @param onProblem told of each value that cannot be, in one line that names key and value
+   * @param onProblem receives a one-line message with the key and value of each invalid entry
    */
   public static Map<String, String> usable(Map<String, String> stored, Consumer<String> onProblem) {
     Map<String, String> usable = new TreeMap<>();
@@ -121,10 +121,10 @@ public record TopicConfig(
   }
 
   /**
-   * A topic's settings above what it inherits; {@link Settings#text} gives the effective value of
-   * any key.
+   * Returns a topic's overrides on top of the broker's defaults. {@link Settings#text} gives the
+   * effective value of any key.
    *
-   * @throws ConfigException naming key, value and expectation, or the unknown key
+   * @throws ConfigException naming the unknown key, or the key and its invalid value
    */
   public static Settings settings(Map<String, String> overrides, Settings broker) {
     for (String name : overrides.keySet()) {
@@ -136,14 +136,17 @@ public record TopicConfig(
   }
 
   /**
-   * KIP-937: the limits before and after win over the older one, unless they are left at no limit.
+   * KIP-937: the before and after limits override the older difference limit, unless they are
+   * unlimited.
    */
   private static long timestampLimit(Settings topic, String name) {
     long limit = topic.getLong(name);
     return limit != Long.MAX_VALUE ? limit : topic.getLong("message.timestamp.difference.max.ms");
   }
 
-  /** What a topic's key takes over from the broker, in the topic's unit. */
+  /**
+   * Returns the value that a topic key inherits from the broker, converted to the topic key's unit.
+   */
   static @Nullable String inherited(ConfigKey key, Settings broker) {
     String brokerKey = inheritedFrom(key, broker);
     if (brokerKey == null) {
@@ -163,8 +166,8 @@ public record TopicConfig(
   }
 
   /**
-   * The broker key that decides: the first that is set, or else the last; null when nothing is
-   * inherited.
+   * Returns the broker key to inherit from: the first that is set, otherwise the last, or null if
+   * there is none.
    */
   static @Nullable String inheritedFrom(ConfigKey key, Settings broker) {
     String last = null;

@@ -1,12 +1,12 @@
 package io.castellan.server.config;
 
 /**
- * How topics come and go.
+ * Config for creating and deleting topics.
  *
  * @param autoCreate whether a Metadata request for an unknown topic creates it
  * @param deletable whether topics may be deleted
- * @param partitionCount of a topic that is created without one
- * @param replicationFactor of a topic that is created without one
+ * @param partitionCount the default partition count
+ * @param replicationFactor the default replication factor
  */
 public record TopicCreation(
     boolean autoCreate, boolean deletable, int partitionCount, int replicationFactor) {

@@ -1,19 +1,19 @@
 package io.castellan.server.config;
 
 /**
- * Transactions and the topic that holds them.
+ * Config for transactions and the {@code __transaction_state} topic.
  *
- * @param partitionCount of {@code __transaction_state}, when it is created
- * @param replicationFactor of {@code __transaction_state}, when it is created
- * @param minInsyncReplicas of {@code __transaction_state}, when it is created
- * @param segmentBytes the segment size of {@code __transaction_state}
- * @param loadBufferBytes how many bytes are read at once when a partition is loaded
- * @param maxTimeoutMs the longest time that a producer may keep a transaction open
- * @param timeoutCheckMs how often those that are open for longer are looked for
- * @param idExpirationMs how long an unused transactional id is kept
- * @param expiryCheckMs how often unused ones are looked for
- * @param verifiesPartitions whether a batch that would begin a transaction in its partition is
- *     taken only when the coordinator knows of it; the cluster may change that at run time
+ * @param partitionCount the partition count to create the topic with
+ * @param replicationFactor the replication factor to create the topic with
+ * @param minInsyncReplicas the {@code min.insync.replicas} to create the topic with
+ * @param segmentBytes the topic's segment size
+ * @param loadBufferBytes the read size when loading a partition
+ * @param maxTimeoutMs the maximum transaction timeout that a producer may request
+ * @param timeoutCheckMs interval between checks for timed-out transactions
+ * @param idExpirationMs idle time after which a transactional id expires
+ * @param expiryCheckMs interval between checks for expired transactional ids
+ * @param verifiesPartitions whether a partition verifies with the coordinator that it is part of a
+ *     transaction before it accepts the first batch; can be updated dynamically
  */
 public record TransactionSettings(
     int partitionCount,
@@ -42,7 +42,7 @@ public record TransactionSettings(
         verifiesPartitions(settings));
   }
 
-  /** What the settings say that count now. */
+  /** Returns the current value of {@code transaction.partition.verification.enable}. */
   public static boolean verifiesPartitions(Settings settings) {
     return settings.getBoolean(VERIFICATION);
   }

@@ -4,25 +4,32 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link ConfigParser} may remove from, or replace in, the value of a key. */
+/** Defines, per kind of key, what {@link ConfigParser} may strip from or normalize in a value. */
 enum ValueSyntax {
-  /** Numbers, names, addresses and lists of them: comments, quotes, blanks and punctuation. */
+  /**
+   * Numbers, names, addresses and lists of them. Comments and quotes are stripped, and whitespace
+   * and punctuation are normalized.
+   */
   PLAIN,
-  /** A file name: comments and quotes. */
+  /** A file name. Comments and quotes are stripped. */
   PATH,
-  /** File names separated by commas, which may be full-width. */
+  /** A list of file names, whose commas may be full-width. */
   PATH_LIST,
-  /** A name that other programs compare: comments and quotes, but Apache's reading of its bytes. */
+  /**
+   * A name that other programs compare. Comments and quotes are stripped, but the bytes are decoded
+   * as Apache's servers do.
+   */
   LABEL,
   /**
-   * Principals: as a label, but the separators may be full-width. A distinguished name makes the
-   * whole value free text.
+   * Principals. Treated like {@link #LABEL}, but the separators may be full-width. A distinguished
+   * name makes the whole value free text.
    */
   PRINCIPALS,
-  /** Distinguished names, rules and regular expressions: nothing. */
+  /** Distinguished names, rules and regular expressions, which are taken verbatim. */
   FREE_TEXT,
   /**
-   * Passwords, and the values of unknown keys, which may be passwords: nothing, and never shown.
+   * Passwords and the values of unknown keys, which may be passwords. They are taken verbatim and
+   * never shown.
    */
   SECRET;
 
@@ -37,13 +44,13 @@ enum ValueSyntax {
   private static final Set<String> PATH_KEYS =
       Set.of("dataDir", "dataLogDir", "dynamicConfigFile", "oraclePath", "metadata.log.dir");
 
-  /** Keys of the authorizer and of clients, which the broker's table does not have. */
+  /** Authorizer and client keys that are not in the broker's key table. */
   private static final Set<String> OTHER_PLAIN_KEYS =
       Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");
 
   private static final String AUTHORIZER = "authorizer.";
 
-  /** For a key of server.properties or of a client's properties. */
+  /** Returns the syntax for a key of server.properties or a client properties file. */
   static ValueSyntax ofKafka(String key) {
     String name = Settings.withoutListener(key);
     if (ConfigProviders.isOfProviders(name)) {
@@ -69,7 +76,7 @@ enum ValueSyntax {
     return syntax == PLAIN && text && label ? LABEL : syntax;
   }
 
-  /** For a key of zoo.cfg or of its dynamic file. */
+  /** Returns the syntax for a key of zoo.cfg or its dynamic file. */
   static ValueSyntax ofZooKeeper(String key) {
     if (Membership.isKeyOfEnsemble(key) || key.startsWith("authProvider.")) {
       return PLAIN;
@@ -96,7 +103,7 @@ enum ValueSyntax {
     return path ? PATH : PLAIN;
   }
 
-  /** The syntax that applies to a value, given the rest of its line. */
+  /** Returns the syntax that applies to a value, given the rest of its line. */
   ValueSyntax of(String rest) {
     if (this != PRINCIPALS) {
       return this;
@@ -104,12 +111,15 @@ enum ValueSyntax {
     return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : this;
   }
 
-  /** Whether the value is taken exactly as Apache's servers take it. */
+  /** Returns whether the value is taken exactly as Apache's servers take it. */
   boolean isVerbatim() {
     return this == FREE_TEXT || this == SECRET;
   }
 
-  /** Whether other programs compare the value, so that its bytes keep Apache's reading. */
+  /**
+   * Returns whether other programs compare the value, so that it must be decoded as Apache's
+   * servers do.
+   */
   boolean isName() {
     return this == LABEL || this == PRINCIPALS;
   }

@@ -3,27 +3,27 @@ package io.castellan.server.config;
 import java.util.List;
 
 /**
- * The types of configuration values, and how stock reads each from text: trimmed, and without any
- * units.
+ * The type of a config value. As in Apache Kafka, values are trimmed before parsing and have no
+ * unit suffix.
  */
 public enum ValueType {
-  /** {@code true} or {@code false}, in any case; nothing else. */
+  /** {@code true} or {@code false}, ignoring case. */
   BOOLEAN(1),
-  /** Text. */
+  /** A string. */
   STRING(2),
-  /** 32 bits. */
+  /** A 32-bit integer. */
   INT(3),
-  /** 16 bits. */
+  /** A 16-bit integer. */
   SHORT(4),
-  /** 64 bits. */
+  /** A 64-bit integer. */
   LONG(5),
-  /** A decimal number. */
+  /** A floating-point number. */
   DOUBLE(6),
-  /** Texts separated by commas, blanks around them dropped; empty text is the empty list. */
+  /** A comma-separated list of trimmed strings. An empty value is the empty list. */
   LIST(7),
-  /** The name of a class. */
+  /** A class name. */
   CLASS(8),
-  /** Text that is never shown. */
+  /** A secret string, which is never shown. */
   PASSWORD(9);
 
   private final int code;
@@ -32,16 +32,16 @@ public enum ValueType {
     this.code = code;
   }
 
-  /** The number that stands for this type in a DescribeConfigs answer (KIP-569). */
+  /** Returns the type's code in a DescribeConfigs response (KIP-569). */
   public int code() {
     return code;
   }
 
   /**
-   * Reads a value.
+   * Parses a value.
    *
    * @return a Boolean, Integer, Short, Long, Double, {@code List<String>} or String
-   * @throws ConfigException naming key, value (unless it is a password) and what was expected
+   * @throws ConfigException naming the key, the value (unless it is a password) and the requirement
    */
   Object parse(String key, String text) {
     String trimmed = text.trim();

@@ -4,21 +4,20 @@ import io.castellan.server.config.TlsSettings.ClientCertificates;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP server for administrators (ZOOKEEPER-1346).
+ * The config of the AdminServer (ZOOKEEPER-1346).
  *
- * @param enabled whether there is one: {@code admin.enableServer}, which is true unless set, but
- *     only once an {@code admin.} key is set that has an effect; a zoo.cfg that knows nothing of it
- *     opens no port
+ * @param enabled whether it runs. {@code admin.enableServer} defaults to true, but the port is
+ *     opened only if at least one supported {@code admin.} key is set
  * @param host the address to listen on
  * @param port the port to listen on
- * @param commandUrl the path above all commands, such as {@code /commands}
- * @param idleMs how long a connection may stay silent
- * @param snapshotEnabled whether the snapshot command is served
- * @param restoreEnabled whether the restore command is served
- * @param rateLimitInterval what lies between two snapshots, in microseconds, or between two
- *     restorations, in milliseconds: stock takes the same number for both
- * @param behindProxies whether the header {@code X-Forwarded-For} says who a client is
- * @param https null for plain HTTP only
+ * @param commandUrl the path prefix of all commands, such as {@code /commands}
+ * @param idleMs the idle timeout of a connection
+ * @param snapshotEnabled whether the snapshot command is enabled
+ * @param restoreEnabled whether the restore command is enabled
+ * @param rateLimitInterval the minimum interval between snapshots, in microseconds, and between
+ *     restores, in milliseconds; Apache ZooKeeper uses the same number for both
+ * @param behindProxies whether the client address is taken from {@code X-Forwarded-For}
+ * @param https the HTTPS config, or null for plain HTTP only
  */
 public record ZooAdmin(
     boolean enabled,
@@ -34,9 +33,9 @@ public record ZooAdmin(
   private static final String PREFIX = "zookeeper.admin.";
 
   /**
-   * TLS on its port, with the keys that members of an ensemble show each other, as in stock.
+   * HTTPS on the admin port, which uses the quorum key store, as in Apache ZooKeeper.
    *
-   * @param only whether plain HTTP is not served any more ({@code admin.forceHttps})
+   * @param only whether plain HTTP is disabled ({@code admin.forceHttps})
    */
   public record Https(TlsSettings tls, boolean only) {
     static @Nullable Https of(Settings settings) {

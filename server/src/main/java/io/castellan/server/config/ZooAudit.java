@@ -1,9 +1,9 @@
 package io.castellan.server.config;
 
 /**
- * The log of who changed what (ZOOKEEPER-1260).
+ * The audit log config (ZOOKEEPER-1260).
  *
- * @param enabled whether it is written
+ * @param enabled whether the audit log is written
  */
 public record ZooAudit(boolean enabled) {
   private static final String CLASS = "zookeeper.audit.impl.class";
@@ -17,10 +17,9 @@ public record ZooAudit(boolean enabled) {
           CLASS
               + ": "
               + name
-              + " (expected: unset, or "
+              + " is not supported. Castellan cannot load Apache ZooKeeper plugins; use "
               + LOGGER
-              + "; classes written for stock cannot be loaded, and the lines would not go where you"
-              + " mean)");
+              + " or remove the key");
     }
     return new ZooAudit(enabled);
   }

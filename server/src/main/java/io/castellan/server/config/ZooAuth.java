@@ -5,18 +5,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may do what, and what counts as a proof of who somebody is.
+ * ZooKeeper's authentication and authorization config.
  *
- * @param skipAcl whether ACLs are not looked at
- * @param digest the scheme {@code digest}
- * @param sasl the scheme {@code sasl}
- * @param certificates the scheme {@code x509}
- * @param ensemble the scheme {@code ensemble}
- * @param superUsers names that make who proves to have one by SASL the super user ({@code
- *     zookeeper.superUser} and {@code zookeeper.superUser.N})
- * @param required which identities a connection must have before it may ask for anything
- * @param betweenServers how members of an ensemble prove to each other who they are; null where
- *     they need not
+ * @param skipAcl whether ACL checks are skipped
+ * @param digest the {@code digest} scheme
+ * @param sasl the {@code sasl} scheme
+ * @param certificates the {@code x509} scheme
+ * @param ensemble the {@code ensemble} scheme
+ * @param superUsers the SASL names that are super users ({@code zookeeper.superUser} and {@code
+ *     zookeeper.superUser.N})
+ * @param required the authentication that a connection needs before it may send requests
+ * @param betweenServers SASL between ensemble members, or null if it is disabled
  */
 public record ZooAuth(
     boolean skipAcl,
@@ -30,15 +29,14 @@ public record ZooAuth(
   private static final String DIGEST = "zookeeper.DigestAuthenticationProvider.";
 
   /**
-   * The scheme of names and passwords.
+   * The user name and password scheme.
    *
-   * @param enabled whether it is served
-   * @param algorithm its hash, such as {@code SHA1}
-   * @param superDigest {@code name:digest} of the user to whom no ACL applies, empty for none;
-   *     secret
+   * @param enabled whether the scheme is enabled
+   * @param algorithm the digest algorithm, such as {@code SHA1}
+   * @param superDigest {@code name:digest} of the super user, or empty; secret
    */
   public record Digest(boolean enabled, String algorithm, String superDigest) {
-    /** Everything but the secret. */
+    /** Omits the secret. */
     @Override
     public String toString() {
       return "Digest[enabled="
@@ -52,27 +50,27 @@ public record ZooAuth(
   }
 
   /**
-   * The scheme of clients with a certificate.
+   * The client certificate scheme.
    *
-   * @param enabled whether it is served
-   * @param superUser the subject whose holder is the super user, empty for none
+   * @param enabled whether the scheme is enabled
+   * @param superUser the certificate subject of the super user, or empty
    */
   public record Certificates(boolean enabled, String superUser) {}
 
   /**
-   * The scheme by which clients make sure of the ensemble that they talk to (ZOOKEEPER-3188).
+   * The scheme with which a client checks that it is connected to the right ensemble.
    *
-   * @param enabled whether it is served
-   * @param names what clients may call this ensemble; empty when any name will do
+   * @param enabled whether the scheme is enabled
+   * @param names the accepted ensemble names; empty to accept any name
    */
   public record Ensemble(boolean enabled, Set<String> names) {}
 
   /**
-   * What {@code zookeeper.enforce.auth.*} and {@code zookeeper.sessionRequireClientSASLAuth} ask
-   * for.
+   * The authentication required by {@code zookeeper.enforce.auth.*} and {@code
+   * zookeeper.sessionRequireClientSASLAuth}.
    *
-   * @param enabled whether anything is required
-   * @param schemes of which an identity of any one will do
+   * @param enabled whether authentication is required
+   * @param schemes the accepted schemes; an identity in any one of them is enough
    */
   public record Required(boolean enabled, List<String> schemes) {}
 
@@ -113,12 +111,13 @@ public record ZooAuth(
     }
     if (schemes.isEmpty()) {
       throw new ConfigException(
-          "zookeeper.enforce.auth.enabled: true without zookeeper.enforce.auth.schemes");
+          "zookeeper.enforce.auth.enabled is true, but no scheme is listed. Set"
+              + " zookeeper.enforce.auth.schemes");
     }
     return checked("zookeeper.enforce.auth.schemes", schemes, providers);
   }
 
-  /** A scheme that nobody can have would lock everybody out. */
+  /** Rejects a required scheme that is not enabled, because it would lock out every client. */
   private static Required checked(String key, List<String> schemes, AuthProviders providers) {
     for (String scheme : schemes) {
       if (!providers.has(scheme)) {
@@ -126,11 +125,11 @@ public record ZooAuth(
             key
                 + ": scheme "
                 + scheme
-                + " is not available (expected: one of "
+                + " is not available. Use one of "
                 + String.join(", ", providers.schemes())
                 + (scheme.equals(AuthProviders.SASL)
-                    ? "; authProvider.sasl=" + AuthProviders.SASL_CLASS + " adds it)"
-                    : ")"));
+                    ? ", or enable it with authProvider.sasl=" + AuthProviders.SASL_CLASS
+                    : ""));
       }
     }
     return new Required(true, schemes);

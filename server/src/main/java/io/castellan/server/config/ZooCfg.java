@@ -8,15 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What zoo.cfg says, together with the {@code -Dzookeeper.*} system properties, one record per
- * concern.
+ * The parsed zoo.cfg and {@code -Dzookeeper.*} system properties, with one record per concern.
  *
- * @param settings every key as set, system properties under their full names
+ * @param settings all keys as configured, with system properties under their full names
  * @param servers the {@code server.N} lines
- * @param ensemble what a member of an ensemble goes by; null for a server alone
- * @param file the file itself, which a member writes to when its ensemble changes; null for none
- * @param text the file as it was read, secrets hidden; empty when there is none
- * @param report what an operator should be told about the keys
+ * @param ensemble the quorum config, or null for a standalone server
+ * @param file the config file, which a member rewrites on reconfig; null if there is none
+ * @param text the file's text with secrets hidden; empty if there is no file
+ * @param report the warnings to log at startup
  */
 public record ZooCfg(
     Settings settings,
@@ -43,11 +42,11 @@ public record ZooCfg(
   static final String PRODUCT = "Apache ZooKeeper";
 
   /**
-   * Reads a zoo.cfg, and the file of its {@code dynamicConfigFile} when it names one.
+   * Reads a zoo.cfg and its {@code dynamicConfigFile}, if it has one.
    *
-   * @param systemProperties the properties of this JVM; those that ZooKeeper knows count where the
-   *     file is silent
-   * @throws ConfigException in one line that names the file or the key
+   * @param systemProperties the JVM's system properties; ZooKeeper's apply to keys that the file
+   *     does not set
+   * @throws ConfigException with a one-line message that names the file or key
    */
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
@@ -64,9 +63,9 @@ public record ZooCfg(
   }
 
   /**
-   * Takes the entries of a zoo.cfg apart.
+   * Parses the entries of a zoo.cfg.
    *
-   * @throws ConfigException in one line that names the key
+   * @throws ConfigException with a one-line message that names the key
    */
   public static ZooCfg of(Map<String, String> entries, Map<String, String> systemProperties) {
     DynamicFile.Found found = new DynamicFile.Found(Membership.of(entries), null);

@@ -4,25 +4,26 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where ZooKeeper's data lies and how it is written. The files are in {@code version-2} below both
+ * ZooKeeper's storage config. The files are in the {@code version-2} subdirectory of both
  * directories.
  *
- * @param dataDir snapshots, and the pid file
- * @param dataLogDir the transaction log; the same as {@code dataDir} unless set
- * @param createDirs whether missing directories are made
- * @param snapCount about how many transactions lie between two snapshots
- * @param snapSizeLimitKib about how many KiB of transactions lie between two snapshots; 0 or less
- *     for no limit
- * @param preAllocKib by how many KiB a log file grows
+ * @param dataDir the directory for snapshots and the pid file
+ * @param dataLogDir the directory for the transaction log; defaults to {@code dataDir}
+ * @param createDirs whether missing directories are created
+ * @param snapCount the approximate number of transactions between snapshots
+ * @param snapSizeLimitKib the approximate KiB of transactions between snapshots; 0 or less for no
+ *     limit
+ * @param preAllocKib the preallocation step of a log file
  * @param logSizeLimitKib the size at which a log file rolls; 0 or less for no limit
- * @param forceSync whether a write is forced to disk before it is answered
- * @param fsyncWarningMs a force that takes longer is logged
- * @param trustEmptySnapshot whether logs without a snapshot are opened
- * @param createDatabase whether a server without any data may start, {@code initialize} or not
- * @param digest whether the digest of the tree goes into log and snapshots
- * @param snapshotCompression how snapshots are compressed: {@code gz}, {@code snappy}, or empty
- * @param lastZxidInSnapshot whether snapshots end with the last zxid, as those of 3.9 do
- * @param closeSessionTxn whether the log names the ephemerals that a closed session takes with it
+ * @param forceSync whether a write is fsynced before it is acknowledged
+ * @param fsyncWarningMs an fsync that takes longer is logged
+ * @param trustEmptySnapshot whether transaction logs without a snapshot are accepted
+ * @param createDatabase whether a server with no data may start without an {@code initialize} file
+ * @param digest whether the data tree digest is written to the log and snapshots
+ * @param snapshotCompression {@code gz}, {@code snappy}, or empty for none
+ * @param lastZxidInSnapshot whether snapshots end with the last processed zxid, as in 3.9
+ * @param closeSessionTxn whether a closeSession transaction lists the ephemeral nodes that it
+ *     deletes
  */
 public record ZooDisk(
     Path dataDir,
@@ -45,7 +46,7 @@ public record ZooDisk(
   static ZooDisk of(Settings settings) {
     String dataDir = settings.getString("dataDir");
     if (dataDir == null) {
-      throw new ConfigException("dataDir: not set (expected: a directory)");
+      throw new ConfigException("dataDir is not set. Set it to the directory for ZooKeeper's data");
     }
     @Nullable String dataLogDir = settings.getString("dataLogDir");
     return new ZooDisk(

@@ -7,20 +7,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member of an ensemble goes by.
+ * The config of an ensemble member.
  *
  * @param own this server's line
- * @param membership the configuration that was in force when the server ended
- * @param proposed a later one that was proposed by then, and perhaps never came to be; or null
- * @param initLimit ticks until a member has its leader's history
- * @param syncLimit ticks for which a leader and a learner may not hear from each other
- * @param listenOnAllInterfaces whether the ports for other servers are open on all addresses
- * @param connectTimeoutMs how long it may take to reach another election port
- * @param severalAddresses whether a server may have more than one
- * @param addressTimeoutMs how long one of several addresses is tried before the next
- * @param bindRetries how often the election port is tried again, 0 for as often as it takes
- * @param commitLogCount how many of the last transactions are kept for learners
- * @param forceSnapshot whether learners always get the whole state
+ * @param membership the config that was committed when the server stopped
+ * @param proposed a newer config that was proposed and may never have been committed, or null
+ * @param initLimit the ticks allowed for a learner to sync with the leader
+ * @param syncLimit the ticks allowed without a message between leader and learner
+ * @param listenOnAllInterfaces whether the quorum and election ports bind to all addresses
+ * @param connectTimeoutMs timeout for connecting to another server's election port
+ * @param severalAddresses whether a server may have more than one address
+ * @param addressTimeoutMs how long one of a server's addresses is tried before the next
+ * @param bindRetries how many times binding the election port is retried; 0 for unlimited
+ * @param commitLogCount the number of recent transactions kept in memory for syncing learners
+ * @param forceSnapshot whether learners always get a SNAP sync
  */
 public record ZooEnsemble(
     ServerLine own,
@@ -38,10 +38,10 @@ public record ZooEnsemble(
   private static final int ONLY_ELECTION = 3;
   private static final int USUAL_RETRIES = 3;
 
-  /** The fewest that stock keeps, whatever it is told. */
+  /** Apache ZooKeeper keeps at least this many, whatever is configured. */
   private static final int LEAST_COMMIT_LOG = 500;
 
-  /** The ensemble that the lines name, or null when they name a server alone. */
+  /** Returns the ensemble config, or null for a standalone server. */
   static @Nullable ZooEnsemble of(
       Settings settings,
       Membership membership,
@@ -57,15 +57,18 @@ public record ZooEnsemble(
     int algorithm = settings.getInt("electionAlg");
     if (algorithm != ONLY_ELECTION) {
       throw new ConfigException(
-          "electionAlg: " + algorithm + " (expected: 3; the others are gone, from stock too)");
+          "electionAlg: "
+              + algorithm
+              + " is not supported. Use 3 (fast leader election), the only algorithm left in Apache"
+              + " ZooKeeper too");
     }
     if (servers.stream().allMatch(ServerLine::observer)) {
       throw new ConfigException(
-          "server lines: observers only (expected: at least one participant)");
+          "All server lines are observers. Make at least one server a participant");
     }
     if (!membership.canDecide()) {
       throw new ConfigException(
-          "weight lines: 0 for all who vote (expected: more for one at least)");
+          "All voting servers have weight 0. Give at least one a positive weight");
     }
     return new ZooEnsemble(
         own(membership, dataDir, warnings),
@@ -89,13 +92,15 @@ public record ZooEnsemble(
     for (ServerLine server : servers) {
       if (server.addresses().size() > 1) {
         throw new ConfigException(
-            "server." + server.id() + ": several addresses (expected: multiAddress.enabled=true)");
+            "server."
+                + server.id()
+                + " has more than one address. Set multiAddress.enabled=true, or list only one");
       }
     }
     return false;
   }
 
-  /** What cannot be is as if it were not there, as in stock. */
+  /** A negative value means the default, as in Apache ZooKeeper. */
   private static int retries(int told) {
     return told < 0 ? USUAL_RETRIES : told;
   }
@@ -109,9 +114,9 @@ public record ZooEnsemble(
     if (ticks <= 0) {
       throw new ConfigException(
           key
-              + ": "
+              + " is "
               + (ticks == 0 ? "not set" : ticks)
-              + " (expected: a number of ticks, as several servers need it)");
+              + ", but an ensemble requires it to be a positive number of ticks");
     }
     return ticks;
   }

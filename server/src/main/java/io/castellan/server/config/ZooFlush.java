@@ -3,14 +3,14 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long writes wait in the log for others, so that one force serves them all.
+ * The group commit config of the transaction log, which lets several writes share one fsync.
  *
- * @param delayMs for how long after a force another one is put off; 0 for as the server sees fit
- * @param pollMs without any further write for this long, nothing is put off
- * @param maxCount so many writes are never put off
+ * @param delayMs how long after an fsync the next one may be delayed; 0 lets the server decide
+ * @param pollMs the delay ends if no write arrives for this long
+ * @param maxCount the batch size at which the fsync is no longer delayed
  */
 public record ZooFlush(long delayMs, long pollMs, int maxCount) {
-  /** The defaults of a stock server. */
+  /** Apache ZooKeeper's defaults. */
   public static final ZooFlush STOCK = new ZooFlush(0, 0, 1000);
 
   private static final int POLLS = 3;

@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which ZooKeeper the broker keeps its metadata in.
+ * The broker's connection to the ZooKeeper ensemble that holds its metadata.
  *
- * @param servers at least one
- * @param chroot the path that everything lies under, without a slash at its end; empty for the root
- * @param sessionTimeoutMs what to ask for
+ * @param servers at least one server
+ * @param chroot the chroot path without a trailing slash; empty for the root
+ * @param sessionTimeoutMs the session timeout to request
  * @param connectionTimeoutMs how long to wait for the first connection
- * @param maxInFlight how many requests may be unanswered at once
- * @param tls null for a plain connection
- * @param setsAcls whether only who logs in as the brokers do may change what they keep there
+ * @param maxInFlight the maximum number of requests in flight
+ * @param tls null for a plaintext connection
+ * @param setsAcls whether znodes get ACLs that allow only the brokers' identity to change them
  */
 public record ZooKeeperConnect(
     List<HostPort> servers,
@@ -26,8 +26,8 @@ public record ZooKeeperConnect(
   private static final int DEFAULT_PORT = 2181;
 
   /**
-   * Stock's default is 10, with which a new controller waits for most of its time until it has read
-   * a large cluster. ZooKeeper itself holds a client back at a thousand.
+   * Apache Kafka's default of 10 makes a new controller spend most of its time waiting while it
+   * loads a large cluster. ZooKeeper itself starts throttling at 1,000 outstanding requests.
    */
   private static final int MAX_IN_FLIGHT = 250;
 
@@ -35,7 +35,8 @@ public record ZooKeeperConnect(
     String connect = settings.getString("zookeeper.connect");
     if (connect == null || connect.isEmpty()) {
       throw new ConfigException(
-          "zookeeper.connect: not set (expected: host:port[,host:port…][/chroot])");
+          "zookeeper.connect is not set. Set it to host:port[,host:port…][/chroot], for example"
+              + " localhost:2181");
     }
     int slash = connect.indexOf('/');
     List<HostPort> servers = new ArrayList<>();
@@ -46,7 +47,9 @@ public record ZooKeeperConnect(
     }
     if (servers.isEmpty()) {
       throw new ConfigException(
-          "zookeeper.connect: " + connect + " (expected: host:port[,host:port…][/chroot])");
+          "zookeeper.connect: "
+              + connect
+              + " names no server. Use host:port[,host:port…][/chroot]");
     }
     int sessionTimeoutMs = settings.getInt("zookeeper.session.timeout.ms");
     return new ZooKeeperConnect(
@@ -71,7 +74,10 @@ public record ZooKeeperConnect(
   private static String chroot(String path) {
     if (path.length() > 1 && (path.endsWith("/") || path.contains("//"))) {
       throw new ConfigException(
-          "zookeeper.connect: chroot " + path + " (expected: a path such as /kafka)");
+          "zookeeper.connect: chroot "
+              + path
+              + " is not a valid path. Use a path such as /kafka, without a trailing or double"
+              + " slash");
     }
     return path.equals("/") ? "" : path;
   }

@@ -6,7 +6,7 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the TLS settings of a broker's connection to ZooKeeper. As in Apache Kafka (KIP-515), a
+ * Reads the TLS config of a broker's connection to ZooKeeper. As in Apache Kafka (KIP-515), a
  * {@code zookeeper.ssl.} key that server.properties does not set falls back to the corresponding
  * system property of ZooKeeper's client.
  */
@@ -21,7 +21,7 @@ final class ZooKeeperTls {
     this.system = system;
   }
 
-  /** Null for a plain connection. */
+  /** Returns the TLS config, or null for a plaintext connection. */
   static @Nullable TlsSettings of(Settings settings) {
     return of(settings, System.getProperties());
   }
@@ -86,7 +86,10 @@ final class ZooKeeperTls {
         : List.of(text.split("\\s*,\\s*"));
   }
 
-  /** The key if it is set, else the system property, else the key's default, else empty. */
+  /**
+   * Returns the key's value if it is set, otherwise the system property, the key's default or an
+   * empty string, in that order.
+   */
   private String value(String key, String property) {
     String text = settings.isSet(PREFIX + key) ? null : system.getProperty(property);
     if (text == null) {

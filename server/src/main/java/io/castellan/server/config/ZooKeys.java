@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the two sources of ZooKeeper's settings under the names of {@code zoo.keys}.
+ * Merges zoo.cfg and the system properties under the key names of {@code zoo.keys}.
  *
- * <p>Stock turns a line {@code K=v} of zoo.cfg whose key it does not know into the system property
- * {@code zookeeper.K}, over one that the command line gave. So the file wins, and {@code snapCount}
- * in the file is {@code -Dzookeeper.snapCount}. A few properties have no prefix: those are read
- * from the command line only, and a line in the file is without effect.
+ * <p>Apache ZooKeeper turns an unknown line {@code K=v} of zoo.cfg into the system property {@code
+ * zookeeper.K}, overriding the command line. The file therefore wins, and {@code snapCount} in the
+ * file equals {@code -Dzookeeper.snapCount}. The few properties without the prefix are read from
+ * the command line only and have no effect in the file.
  */
 final class ZooKeys {
   private static final String PREFIX = "zookeeper.";
@@ -45,22 +45,26 @@ final class ZooKeys {
     systemProperties.forEach((name, value) -> addProperty(name, value.trim()));
   }
 
-  /** The values by the names of the table. */
+  /** Returns the values by their names in the key table. */
   Map<String, String> values() {
     return values;
   }
 
-  /** What is to be said about the keys. */
+  /** Returns the startup warnings about the keys. */
   KeyReport report(List<String> warnings) {
     return new KeyReport(withoutEffect, unknown, warnings);
   }
 
   private void addLine(String name, String value) {
     if (name.startsWith("server.") || name.startsWith("group.") || name.startsWith("weight.")) {
-      return; // they are read as they stand
+      return; // parsed by Membership
     }
     if (COMMAND_LINE_ONLY.contains(name)) {
-      unknown.add(name + " has no effect in zoo.cfg, in stock as here: give it as -D" + name);
+      unknown.add(
+          name
+              + " has no effect in zoo.cfg, as in Apache ZooKeeper. Set it as the system property"
+              + " -D"
+              + name);
     } else if (!name.startsWith(PREFIX) && table.find(name) != null) {
       add(name, name, value);
     } else if (table.find(PREFIX + name) != null) {
@@ -91,7 +95,7 @@ final class ZooKeys {
     }
   }
 
-  /** Keys with a number or a name of the operator's in them. */
+  /** Handles keys that contain a number or name chosen by the operator, and unknown keys. */
   private void addByFamily(String name, String asWritten, String value) {
     if (name.startsWith("authProvider.") || name.startsWith("superUser.")) {
       values.putIfAbsent(PREFIX + name, value);
@@ -107,7 +111,10 @@ final class ZooKeys {
     }
   }
 
-  /** The key of zoo.cfg that an unknown one resembles; null for a known key or if there is none. */
+  /**
+   * Returns the zoo.cfg key that an unknown key resembles, or null if the key is known or resembles
+   * none.
+   */
   static @Nullable String meant(String name) {
     List<String> names = new ArrayList<>();
     for (String known : ConfigTable.zoo().names()) {
@@ -127,7 +134,8 @@ final class ZooKeys {
   }
 
   /**
-   * System properties are read by {@code Integer.getInteger} in stock, which takes 0x1fffff too.
+   * Apache ZooKeeper reads system properties with {@code Integer.getInteger}, which also accepts
+   * 0x1fffff.
    */
   private static String decoded(String name, String value) {
     try {

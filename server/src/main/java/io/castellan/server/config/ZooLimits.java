@@ -1,16 +1,16 @@
 package io.castellan.server.config;
 
 /**
- * What ZooKeeper's clients may ask for.
+ * Limits on ZooKeeper clients.
  *
- * @param maxConnectionsPerIp the most connections from one address; 0 is no limit
- * @param maxConnections the most connections in all; 0 is no limit
- * @param maxOutstanding how many requests may be unanswered in all before connections are not read
- *     any more
- * @param maxRequestBytes the longest request ({@code jute.maxbuffer})
- * @param maxRecordExtraBytes what a record in the log may have beyond that
- * @param sessionlessTimeoutMs how long a connection may stay without a session
- * @param throttle how crowds of clients are kept at bay
+ * @param maxConnectionsPerIp maximum number of connections from one address; 0 for no limit
+ * @param maxConnections maximum number of connections in total; 0 for no limit
+ * @param maxOutstanding the number of outstanding requests at which the server stops reading from
+ *     connections
+ * @param maxRequestBytes the maximum request size ({@code jute.maxbuffer})
+ * @param maxRecordExtraBytes how much larger a transaction log record may be
+ * @param sessionlessTimeoutMs how long a connection may stay open without a session
+ * @param throttle the connection and request throttling config
  */
 public record ZooLimits(
     int maxConnectionsPerIp,
@@ -20,8 +20,8 @@ public record ZooLimits(
     int maxRecordExtraBytes,
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
-  // ZOOKEEPER-1513: stock reserves as much again, and at least this, for what a txn adds to its
-  // request.
+  // ZOOKEEPER-1513: a txn can be larger than its request. Apache ZooKeeper allows another
+  // jute.maxbuffer by default, and at least this much.
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

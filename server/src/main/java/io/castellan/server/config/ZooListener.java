@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where ZooKeeper's clients connect.
+ * ZooKeeper's plaintext client port.
  *
  * @param host empty for all interfaces
- * @param port 0 for any free one; -1 for none, where all clients come by TLS
- * @param backlog how many connections may wait to be accepted; -1 leaves it to the system
- * @param tcpKeepAlive whether idle connections are probed by TCP
+ * @param port 0 to pick a free port; -1 if clients connect only over TLS
+ * @param backlog the listen backlog; -1 for the OS default
+ * @param tcpKeepAlive whether TCP keepalive is enabled
  */
 public record ZooListener(String host, int port, int backlog, boolean tcpKeepAlive) {
   static ZooListener of(Settings settings, List<ServerLine> servers, ZooTls tls) {
@@ -19,8 +19,9 @@ public record ZooListener(String host, int port, int backlog, boolean tcpKeepAli
     if (!given && (address != null || tls.port() < 0)) {
       throw new ConfigException(
           address == null
-              ? "clientPort: not set (expected: a port)"
-              : "clientPortAddress: set without clientPort");
+              ? "clientPort is not set. Add a line such as clientPort=2181"
+              : "clientPortAddress is set, but clientPort is not. Add a line such as"
+                    + " clientPort=2181");
     }
     int port =
         !given
@@ -30,7 +31,11 @@ public record ZooListener(String host, int port, int backlog, boolean tcpKeepAli
                 : settings.getInt("clientPort");
     if (inLine != null && inLine.port() != port) {
       throw new ConfigException(
-          "clientPort: " + port + " (expected: " + inLine.port() + ", as in the server line)");
+          "clientPort: "
+              + port
+              + " differs from the client port "
+              + inLine.port()
+              + " in this server's server line. Make them equal, or remove clientPort");
     }
     return new ZooListener(
         address != null ? address : inLine != null ? inLine.host() : "",

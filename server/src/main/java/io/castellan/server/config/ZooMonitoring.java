@@ -3,17 +3,17 @@ package io.castellan.server.config;
 import java.util.Set;
 
 /**
- * Who is told what the server counts.
+ * ZooKeeper's monitoring config.
  *
- * @param prometheus whether there is a port for Prometheus, that is whether {@code
- *     metricsProvider.className} is stock's provider for it
- * @param prometheusHost the address of that port
- * @param prometheusPort its number
- * @param jvmMetrics whether it also tells of the JVM
- * @param pauseMonitor whether pauses of the JVM are measured
- * @param pauseSleepMs how long the measuring thread sleeps at a time
- * @param pauseInfoMs a pause that is longer is logged
- * @param pauseWarnMs a pause that is longer is logged as a warning
+ * @param prometheus whether {@code metricsProvider.className} names Apache's Prometheus provider,
+ *     which opens the metrics port
+ * @param prometheusHost the address of the metrics port
+ * @param prometheusPort the metrics port
+ * @param jvmMetrics whether JVM metrics are exported too
+ * @param pauseMonitor whether JVM pauses are monitored
+ * @param pauseSleepMs the sleep interval of the pause monitor
+ * @param pauseInfoMs a longer pause is logged at INFO
+ * @param pauseWarnMs a longer pause is logged at WARN
  */
 public record ZooMonitoring(
     boolean prometheus,
@@ -40,9 +40,9 @@ public record ZooMonitoring(
           PROVIDER
               + ": "
               + provider
-              + " (expected: a provider of stock, such as "
-              + PROMETHEUS
-              + ")");
+              + " is not supported. Castellan cannot load custom metrics providers; use a built-in"
+              + " one, such as "
+              + PROMETHEUS);
     }
     if (prometheus
         && settings.isSet("metricsProvider.httpsPort")

@@ -1,13 +1,13 @@
 package io.castellan.server.config;
 
 /**
- * The nodes that the server deletes by itself.
+ * Config for container and TTL nodes, which the server deletes automatically.
  *
- * @param timeToLive whether nodes may have a time to live
- * @param timeToLiveOf353 whether a time to live is known that 3.5.3 has stored
- * @param checkIntervalMs how often unused containers and nodes out of their time are looked for
- * @param maxPerMinute how many of them may be deleted in a minute
- * @param maxNeverUsedMs how long a container may stay that never had a child; 0 is for ever
+ * @param timeToLive whether TTL nodes are enabled
+ * @param timeToLiveOf353 whether TTL nodes in the format of ZooKeeper 3.5.3 are recognized
+ * @param checkIntervalMs interval between checks for empty containers and expired TTL nodes
+ * @param maxPerMinute the maximum number of such deletions per minute
+ * @param maxNeverUsedMs how long a container that never had a child is kept; 0 for no limit
  */
 public record ZooNodeKinds(
     boolean timeToLive,

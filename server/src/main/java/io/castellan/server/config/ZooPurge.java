@@ -1,10 +1,10 @@
 package io.castellan.server.config;
 
 /**
- * When old snapshots and logs are removed.
+ * The autopurge config for old snapshots and transaction logs.
  *
- * @param retainCount how many snapshots stay, with the logs that they need; at least 3
- * @param intervalHours the hours between two purges; 0 or less for never
+ * @param retainCount the number of snapshots to retain, with the logs that they need; at least 3
+ * @param intervalHours the hours between purges; 0 or less disables purging
  */
 public record ZooPurge(int retainCount, int intervalHours) {
   private static final int MIN_RETAIN_COUNT = 3;

@@ -3,15 +3,15 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SASL between the servers of an ensemble.
+ * SASL authentication between the servers of an ensemble.
  *
- * @param learnerSection the section of the JAAS file by which we prove who we are
- * @param serverSection the one by which others prove it to us
- * @param proves whether we prove it when we call
- * @param requires whether others must
- * @param servicePrincipal by which Kerberos knows the other servers, {@code _HOST} being the host
- *     of each
- * @param fipsMode whether DIGEST-MD5 is off
+ * @param learnerSection the JAAS section with which this server authenticates to its peers
+ * @param serverSection the JAAS section with which it authenticates its peers
+ * @param proves whether this server authenticates on outgoing connections
+ * @param requires whether peers must authenticate
+ * @param servicePrincipal the Kerberos principal of the peers, where {@code _HOST} stands for each
+ *     peer's host
+ * @param fipsMode whether DIGEST-MD5 is disabled
  * @param jaasFile the JAAS file, or null
  */
 public record ZooQuorumSasl(
@@ -24,18 +24,20 @@ public record ZooQuorumSasl(
     @Nullable String jaasFile) {
   private static final String PREFIX = "quorum.auth.";
 
-  /** Null where it is off. */
+  /** Returns the config, or null if quorum SASL is disabled. */
   static @Nullable ZooQuorumSasl of(Settings settings) {
     boolean proves = settings.getBoolean(PREFIX + "learnerRequireSasl");
     boolean requires = settings.getBoolean(PREFIX + "serverRequireSasl");
     if (requires && !proves) {
       throw new ConfigException(
-          "quorum.auth.serverRequireSasl: true without quorum.auth.learnerRequireSasl");
+          "quorum.auth.serverRequireSasl is true, so quorum.auth.learnerRequireSasl must be true as"
+              + " well");
     }
     if (!settings.getBoolean(PREFIX + "enableSasl")) {
       if (proves) {
         throw new ConfigException(
-            "quorum.auth.learnerRequireSasl: true without quorum.auth.enableSasl");
+            "quorum.auth.learnerRequireSasl is true, so quorum.auth.enableSasl must be true as"
+                + " well");
       }
       return null;
     }

@@ -1,26 +1,28 @@
 package io.castellan.server.config;
 
 /**
- * How a member of an ensemble does what its role asks of it, beyond what {@link ZooEnsemble} says.
+ * Config for the leader, follower and observer roles, in addition to {@link ZooEnsemble}.
  *
- * @param snapshotSizeFactor how much of the log on disk may be read for a learner, in parts of the
- *     newest snapshot; 0 for no limit, less for nothing
- * @param localSessions whether sessions stay with one server
- * @param readOnlyMode whether readers are served while there is no leader
- * @param leaderServes whether a leader has clients of its own
- * @param observerLogs whether an observer keeps what it is told on its disk
- * @param observerMasterPort where followers lead observers, 0 where only the leader does
- * @param connectLimitTicks ticks for which a learner tries to reach its leader, 0 for {@code
+ * @param snapshotSizeFactor how much of the on-disk log may be read to sync a learner, as a
+ *     fraction of the latest snapshot's size; 0 for no limit, negative to never read it
+ * @param localSessions the local session mode
+ * @param readOnlyMode whether reads are served while there is no quorum
+ * @param leaderServes whether the leader accepts client connections
+ * @param observerLogs whether an observer writes transactions to disk
+ * @param observerMasterPort the port on which followers serve observers; 0 if only the leader does
+ * @param connectLimitTicks the ticks allowed for a learner to connect to the leader; 0 for {@code
  *     initLimit}
- * @param connectPauseMs how long it waits between two attempts
- * @param observerDelayMs how long an observer that has lost its leader lets those who vote be
- * @param observerSpreadMs for how much longer at most, so that not all come back at once
- * @param epochLimitMs how long a leader waits for a quorum to agree on its epoch; less than 0 for
- *     {@code initLimit}
- * @param mostSnapshots how many observers may be getting the whole state at a time
- * @param mostDiffs how many observers may be getting what they lack at a time
- * @param firstResendMs how long an election is quiet before votes are sent again
- * @param lastResendMs how long at most, as that grows
+ * @param connectPauseMs the delay between those connection attempts
+ * @param observerDelayMs how long an observer that lost its leader waits before it looks for a new
+ *     one
+ * @param observerSpreadMs the maximum random addition to that delay, so that observers do not all
+ *     reconnect at once
+ * @param epochLimitMs how long a leader waits for a quorum to accept its epoch; negative for {@code
+ *     initLimit}
+ * @param mostSnapshots the maximum number of concurrent SNAP syncs to observers
+ * @param mostDiffs the maximum number of concurrent DIFF syncs to observers
+ * @param firstResendMs the initial timeout after which election notifications are resent
+ * @param lastResendMs the maximum that this timeout backs off to
  */
 public record ZooRoles(
     double snapshotSizeFactor,

@@ -3,20 +3,20 @@ package io.castellan.server.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How clients of ZooKeeper prove who they are by SASL.
+ * SASL authentication of ZooKeeper clients.
  *
- * @param schemeServed whether ACLs may name identities of the scheme {@code sasl}
+ * @param schemeServed whether ACLs may use the {@code sasl} scheme
  * @param jaasFile the JAAS file ({@code java.security.auth.login.config}), or null
- * @param section its section for this server
- * @param sectionNamed whether that section was asked for, so that it must be there
- * @param superPassword the password of the user {@code super}, above the file's; empty for none,
- *     secret
- * @param anyUser the name in an ACL that every SASL user has; empty for none
+ * @param section the server's section in that file
+ * @param sectionNamed whether the section was configured explicitly and therefore must exist
+ * @param superPassword the password of the user {@code super}, which overrides the file's; empty
+ *     for none; secret
+ * @param anyUser the ACL id that matches every SASL user, or empty
  * @param removeHost whether {@code zk/host@REALM} becomes {@code zk@REALM}
  * @param removeRealm whether {@code zk@REALM} becomes {@code zk}
- * @param authToLocal the rules that turn a principal into a short name
- * @param fipsMode whether DIGEST-MD5 is off, as it rests on MD5
- * @param keepsFailedClients whether a failed exchange leaves the connection open
+ * @param authToLocal the rules that map a principal to a short name
+ * @param fipsMode whether DIGEST-MD5 is disabled, because it uses MD5
+ * @param keepsFailedClients whether the connection stays open after a failed authentication
  */
 public record ZooSasl(
     boolean schemeServed,
@@ -49,7 +49,7 @@ public record ZooSasl(
         settings.getBoolean("zookeeper.allowSaslFailedClients"));
   }
 
-  /** Everything but the secret. */
+  /** Omits the secret. */
   @Override
   public String toString() {
     return "ZooSasl[schemeServed="

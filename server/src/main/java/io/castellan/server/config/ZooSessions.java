@@ -1,11 +1,11 @@
 package io.castellan.server.config;
 
 /**
- * How long sessions live.
+ * The session timeout config.
  *
- * @param tickTimeMs the unit that expiry is rounded to
- * @param minTimeoutMs the shortest session timeout that a client gets
- * @param maxTimeoutMs the longest
+ * @param tickTimeMs the granularity of session expiry
+ * @param minTimeoutMs the minimum negotiated session timeout
+ * @param maxTimeoutMs the maximum negotiated session timeout
  */
 public record ZooSessions(int tickTimeMs, int minTimeoutMs, int maxTimeoutMs) {
   private static final int MIN_TICKS = 2;
@@ -19,7 +19,11 @@ public record ZooSessions(int tickTimeMs, int minTimeoutMs, int maxTimeoutMs) {
     int maxMs = max == -1 ? tickTimeMs * MAX_TICKS : max;
     if (minMs > maxMs) {
       throw new ConfigException(
-          "minSessionTimeout: " + minMs + " (expected: <= maxSessionTimeout, " + maxMs + ")");
+          "minSessionTimeout: "
+              + minMs
+              + " is too large. It must be at most maxSessionTimeout ("
+              + maxMs
+              + ")");
     }
     return new ZooSessions(tickTimeMs, minMs, maxMs);
   }

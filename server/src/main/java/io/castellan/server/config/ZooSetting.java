@@ -3,15 +3,16 @@ package io.castellan.server.config;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** Single values of a zoo.cfg or its dynamic file, as a server would use them. */
+/** Reads single values from a zoo.cfg or its dynamic file, as the server would interpret them. */
 public final class ZooSetting {
   private ZooSetting() {}
 
   /**
-   * Returns a value, or an empty string if it is not set. Other keys need not be valid.
+   * Returns a value, or an empty string if it is not set. The other keys need not be valid.
    *
-   * @param key a key; a prefix followed by {@code *} for any key that has it; or {@code myid}
-   * @throws ConfigException in one line that names the file
+   * @param key a key, a prefix followed by {@code *} to match any key with that prefix, or {@code
+   *     myid}
+   * @throws ConfigException with a one-line message that names the file
    */
   public static String read(Path file, String key) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);

@@ -1,14 +1,14 @@
 package io.castellan.server.config;
 
 /**
- * How ZooKeeper keeps crowds of clients at bay (ZOOKEEPER-3242, ZOOKEEPER-3243).
+ * ZooKeeper's connection and request throttling config (ZOOKEEPER-3242, ZOOKEEPER-3243).
  *
- * @param connections how fast sessions may be opened
- * @param requests how many requests may be under way
- * @param large how many bytes of large requests may be
+ * @param connections the rate limit for opening sessions
+ * @param requests the limit on requests in flight
+ * @param large the limit on the total size of large requests in flight
  */
 public record ZooThrottle(Connections connections, Requests requests, Large large) {
-  /** Nothing is held back. */
+  /** No throttling. */
   public static final ZooThrottle NONE =
       new ZooThrottle(Connections.NONE, Requests.NONE, Large.NONE);
 
@@ -16,19 +16,21 @@ public record ZooThrottle(Connections connections, Requests requests, Large larg
   private static final String REQUEST = "zookeeper.request_";
 
   /**
-   * A bucket of tokens, of which each session that is opened or taken up costs some, with random
-   * refusals before it is empty.
+   * A token bucket for session creation and renewal, which drops some connections at random before
+   * it is empty.
    *
-   * @param tokens how many there are when the bucket is full; 0 for no throttle
-   * @param fillTimeMs every so many milliseconds
-   * @param fillCount so many are added
-   * @param freezeTimeMs how long the share of random refusals stays as it is; -1 for none at all
-   * @param dropIncrease by how much that share grows while the bucket is empty
-   * @param dropDecrease by how much it shrinks while the bucket is full enough
-   * @param decreaseRatio which part of the bucket may be gone while it counts as full enough
-   * @param openCost what a new session costs
-   * @param openLocalCost what one costs that only this member of an ensemble knows
-   * @param resumeCost what taking one up again costs
+   * @param tokens the bucket's capacity; 0 disables the throttle
+   * @param fillTimeMs the refill interval
+   * @param fillCount the tokens added per refill
+   * @param freezeTimeMs the interval between adjustments of the drop probability; -1 disables
+   *     random drops
+   * @param dropIncrease how much the drop probability rises while the bucket is empty
+   * @param dropDecrease how much it falls while the bucket is full enough
+   * @param decreaseRatio the fraction of the bucket that may be used while it still counts as full
+   *     enough
+   * @param openCost the tokens for a new global session
+   * @param openLocalCost the tokens for a new local session
+   * @param resumeCost the tokens for renewing a session
    */
   public record Connections(
       int tokens,
@@ -41,19 +43,19 @@ public record ZooThrottle(Connections connections, Requests requests, Large larg
       int openCost,
       int openLocalCost,
       int resumeCost) {
-    /** No throttle. */
+    /** No connection throttling. */
     public static final Connections NONE = new Connections(0, 1, 1, -1, 0.02, 0.002, 0, 1, 1, 1);
   }
 
   /**
-   * The limit on requests that are under way; others wait before they are begun.
+   * The limit on requests in flight. Further requests wait before they are processed.
    *
-   * @param maxUnderWay 0 for no limit
-   * @param dropsStale whether one is dropped that nobody waits for any more
-   * @param checksConnection whether that is so when its connection is gone
-   * @param checksLatency whether that is so when it has waited for longer than its session's
+   * @param maxUnderWay the maximum number of requests in flight; 0 for no limit
+   * @param dropsStale whether stale requests are dropped
+   * @param checksConnection whether a request is stale once its connection is closed
+   * @param checksLatency whether a request is stale once it has waited longer than its session
    *     timeout
-   * @param maxWaitMs a request that has waited for longer is answered with an error; 0 for no limit
+   * @param maxWaitMs a request that waits longer fails with an error; 0 for no limit
    */
   public record Requests(
       int maxUnderWay,
@@ -66,17 +68,16 @@ public record ZooThrottle(Connections connections, Requests requests, Large larg
   }
 
   /**
-   * The limit on large requests that are not answered (ZOOKEEPER-3430); who sends one too many is
-   * disconnected.
+   * The limit on large requests in flight. A client whose request exceeds it is disconnected.
    *
-   * @param fromBytes one with more than this is large; none is for 0 and less
-   * @param maxBytes how many bytes they may have together
+   * @param fromBytes requests above this size are large; 0 or less disables the limit
+   * @param maxBytes the maximum total size of large requests in flight
    */
   public record Large(int fromBytes, int maxBytes) {
     /** No limit. */
     public static final Large NONE = new Large(-1, 100 << 20);
 
-    /** Whether a request is a large one. */
+    /** Returns whether a request of this size counts as large. */
     public boolean concerns(int bytes) {
       return fromBytes > 0 && bytes > fromBytes;
     }

@@ -8,14 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS on ZooKeeper's ports.
+ * The TLS config of ZooKeeper's ports.
  *
- * @param port where clients connect by TLS only; -1 for nowhere, 0 for any free port
- * @param host its address; empty for all interfaces
- * @param onClientPort whether the plain port takes TLS too ({@code client.portUnification})
- * @param maxHandshakes how many handshakes may be under way at a time; no limit below 1
- * @param clients how both are set up
- * @param quorum the ports for the other servers of an ensemble
+ * @param port the TLS-only client port; -1 for none, 0 to pick a free port
+ * @param host the address of that port; empty for all interfaces
+ * @param onClientPort whether the plaintext port also accepts TLS ({@code client.portUnification})
+ * @param maxHandshakes the maximum number of concurrent handshakes; less than 1 for no limit
+ * @param clients the TLS config of both client ports
+ * @param quorum the TLS config of the quorum and election ports
  */
 public record ZooTls(
     int port,
@@ -24,10 +24,10 @@ public record ZooTls(
     int maxHandshakes,
     TlsSettings clients,
     Quorum quorum) {
-  /** The prefix of the keys of client ports. */
+  /** The key prefix for the client ports. */
   static final String CLIENTS = "zookeeper.ssl.";
 
-  /** The prefix of the keys of the ports for other servers, and of the admin server's. */
+  /** The key prefix for the quorum, election and AdminServer ports. */
   static final String QUORUM = "zookeeper.ssl.quorum.";
 
   static final String FIPS_MODE = "zookeeper.fips-mode";
@@ -37,9 +37,9 @@ public record ZooTls(
   /**
    * TLS between the servers of an ensemble.
    *
-   * @param speaksTls whether other servers are called by TLS ({@code sslQuorum})
-   * @param acceptsPlain whether they may call either way ({@code portUnification}); they must call
-   *     as we do without it
+   * @param speaksTls whether outgoing connections use TLS ({@code sslQuorum})
+   * @param acceptsPlain whether incoming connections may use either TLS or plaintext ({@code
+   *     portUnification}); otherwise they must match {@code speaksTls}
    */
   public record Quorum(boolean speaksTls, boolean acceptsPlain, TlsSettings tls) {
     static Quorum of(Settings settings) {
@@ -55,15 +55,15 @@ public record ZooTls(
     }
   }
 
-  /** Whether any client port speaks TLS. */
+  /** Returns whether any client port accepts TLS. */
   public boolean isServed() {
     return port >= 0 || onClientPort;
   }
 
   /**
-   * What the system properties of a stock client say.
+   * Reads a client's TLS config from the system properties that Apache's client uses.
    *
-   * @throws ConfigException naming the one that makes no sense
+   * @throws ConfigException naming the invalid property
    */
   public static TlsSettings ofClient(Map<String, String> properties) {
     return settings(Settings.of(ConfigTable.zoo(), properties), CLIENTS, false, false);
@@ -73,7 +73,9 @@ public record ZooTls(
     String port = settings.text("secureClientPort");
     String host = settings.getString("secureClientPortAddress");
     if (port == null && host != null) {
-      throw new ConfigException("secureClientPortAddress: set without secureClientPort");
+      throw new ConfigException(
+          "secureClientPortAddress is set, but secureClientPort is not. Set secureClientPort, or"
+              + " remove the address");
     }
     ZooTls tls =
         new ZooTls(
@@ -90,30 +92,38 @@ public record ZooTls(
         throw new ConfigException(
             "zookeeper.ssl.authProvider: "
                 + provider
-                + " (expected: x509; classes written for stock cannot be loaded)");
+                + " is not supported. Castellan cannot load Apache ZooKeeper plugins; use x509");
       }
     }
     return tls;
   }
 
-  /** A port for TLS without a key would take connections and fail every one. */
+  /**
+   * Rejects a TLS port without a key store, which would accept connections and fail every
+   * handshake.
+   */
   static void needKeys(String port, TlsSettings tls) {
     if (!tls.keys().isGiven()) {
-      throw new ConfigException(port + ": set without " + tls.keys().key() + ".location");
+      throw new ConfigException(
+          port
+              + " enables TLS, but no key store is configured. Set "
+              + tls.keys().key()
+              + ".location");
     }
   }
 
   /**
-   * What the keys of one prefix say.
+   * Reads the TLS keys that have the given prefix.
    *
-   * @param namesOfClients whether the certificates of clients must name their host unless a key
-   *     says otherwise
+   * @param namesOfClients the default for verifying the host names of clients
    */
   static TlsSettings settings(
       Settings settings, String prefix, boolean namesOfClients, boolean reloads) {
     if (settings.getString(prefix + "context.supplier.class") != null) {
       throw new ConfigException(
-          prefix + "context.supplier.class: classes written for stock cannot be loaded");
+          prefix
+              + "context.supplier.class is set, but Castellan cannot load Apache ZooKeeper plugins."
+              + " Remove the key and configure a key store and a trust store");
     }
     boolean names = flag(settings, prefix + "hostnameVerification", true);
     boolean reverseLookup = flag(settings, prefix + "allowReverseDnsLookup", prefix.equals(QUORUM));
@@ -138,11 +148,11 @@ public record ZooTls(
   }
 
   /**
-   * Apache ZooKeeper uses the JDK's host name check in FIPS mode and its own otherwise. FIPS mode
-   * is on by default in 3.9 and off in 3.8, so without the key certificates valid in either are
-   * valid.
+   * Chooses the hostname verification rules. Apache ZooKeeper uses the JDK's in FIPS mode and its
+   * own otherwise. FIPS mode is on by default in 3.9 and off in 3.8, so if the key is not set, a
+   * certificate that either release accepts is valid.
    *
-   * @param fipsMode the value of {@code zookeeper.fips-mode}; null when unset
+   * @param fipsMode the value of {@code zookeeper.fips-mode}, or null if it is not set
    */
   static NameRules nameRules(@Nullable String fipsMode, boolean reverseLookup) {
     if (fipsMode == null) {

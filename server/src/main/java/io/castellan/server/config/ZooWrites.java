@@ -1,10 +1,10 @@
 package io.castellan.server.config;
 
 /**
- * Which writes are refused whoever asks.
+ * Config that restricts writes regardless of the client.
  *
- * @param enforceQuota whether those are that go beyond a hard limit of a quota
- * @param reconfigEnabled whether a change of the ensemble is not
+ * @param enforceQuota whether writes that exceed a hard quota are rejected
+ * @param reconfigEnabled whether reconfig is allowed
  */
 public record ZooWrites(boolean enforceQuota, boolean reconfigEnabled) {
   static ZooWrites of(Settings settings) {

@@ -3,21 +3,21 @@ package io.castellan.server.derived;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes by bytes. From any thread. */
+/** A persistent map from byte arrays to byte arrays in a {@link DerivedStore}. Thread-safe. */
 public interface DerivedMap {
 
-  /** The value, or null. */
+  /** Returns the value for a key, or null. */
   byte @Nullable [] get(byte[] key);
 
-  /** Sets a value. */
+  /** Sets the value for a key. */
   void put(byte[] key, byte[] value);
 
-  /** Removes a value if it is there. */
+  /** Removes a key if it is present. */
   void remove(byte[] key);
 
-  /** All of them, in no order. */
+  /** Visits all entries in no particular order. */
   void forEach(BiConsumer<byte[], byte[]> each);
 
-  /** Removes all of them. */
+  /** Removes all entries. */
   void clear();
 }

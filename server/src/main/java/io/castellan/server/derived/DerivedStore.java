@@ -1,15 +1,15 @@
 package io.castellan.server.derived;
 
-/** Named maps of bytes in one file. From any thread. */
+/** A file of named maps that hold state which can be rebuilt from the logs. Thread-safe. */
 public interface DerivedStore extends AutoCloseable {
 
-  /** A map by name; made when it is not there. */
+  /** Returns the map with this name, creating it if necessary. */
   DerivedMap map(String name);
 
-  /** What was put until now survives a crash; what is put later does once this is called again. */
+  /** Makes all changes so far durable. */
   void commit();
 
-  /** Closes the file, without a commit. */
+  /** Closes the file without committing. */
   @Override
   void close();
 }

@@ -9,21 +9,21 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens stores. */
+/** Opens and deletes {@link DerivedStore} files. */
 public final class DerivedStores {
   private static final Logger log = LoggerFactory.getLogger(DerivedStores.class);
 
   private DerivedStores() {}
 
-  /** Whether there is a store, readable or not. */
+  /** Returns whether the store's file exists, even if it is unreadable. */
   public static boolean exists(Path file) {
     return Files.exists(file);
   }
 
   /**
-   * Opens a store, or makes one. One that cannot be read is deleted and made anew.
+   * Opens or creates a store. An unreadable store is deleted and recreated empty.
    *
-   * @throws UncheckedIOException when no store can be made there
+   * @throws UncheckedIOException if the store cannot be created
    */
   public static DerivedStore open(Path file) {
     Path directory = file.toAbsolutePath().getParent();
@@ -33,8 +33,9 @@ public final class DerivedStores {
     try {
       return MapDbStore.open(file);
     } catch (MapDbStore.UnreadableException e) {
-      log.warn("{} is damaged: it is deleted and made anew from the data", file);
-      log.debug("{} is damaged", file, e);
+      log.warn(
+          "Derived state file {} is corrupt; deleting it and rebuilding it from the logs", file);
+      log.debug("Failed to open derived state file {}", file, e);
     }
     delete(file);
     try {
@@ -45,9 +46,9 @@ public final class DerivedStores {
   }
 
   /**
-   * Deletes a store that is not open, and what lies beside it.
+   * Deletes a closed store and its companion files.
    *
-   * @throws UncheckedIOException when that cannot be done
+   * @throws UncheckedIOException if a file cannot be deleted
    */
   public static void delete(Path file) {
     Path directory = file.toAbsolutePath().getParent();

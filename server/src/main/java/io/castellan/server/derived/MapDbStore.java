@@ -14,22 +14,22 @@ import org.mapdb.DBMaker;
 import org.mapdb.Serializer;
 
 /**
- * A store in a file of MapDB's. The file is read and written by position, not mapped: a store is
- * read once and then forgotten, and its pages would count as ours.
+ * A {@link DerivedStore} in a MapDB file. The file is accessed with positional I/O rather than
+ * mmap, because a store is read only once and mapped pages would count as this process's memory.
  *
- * <p>MapDB has a write-ahead log, but does not go back to it: a commit changes the file in place,
- * its header first, and what a crash leaves of that is opened like any other. So an empty file
- * beside it says that the last commit has come to its end. It goes before a commit begins, and a
- * store without it is as good as damaged.
+ * <p>MapDB has a write-ahead log but does not recover from it: a commit updates the file in place,
+ * header first, and a file left half-written by a crash opens without error. An empty marker file
+ * therefore records that the last commit completed. It is deleted before each commit, and a store
+ * without it is treated as corrupt.
  */
 final class MapDbStore implements DerivedStore {
-  /** What is added to the store's name for the file that says that it is whole. */
+  /** The file name suffix of the marker which records that the last commit completed. */
   static final String WHOLE = ".whole";
 
   private final DB db;
   private final Path whole;
 
-  /** The file is not MapDB's, or damaged, or may not be read. */
+  /** Thrown if the file is corrupt, unreadable or not a MapDB file. */
   static final class UnreadableException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -51,10 +51,10 @@ final class MapDbStore implements DerivedStore {
     Path whole = file.resolveSibling(file.getFileName() + WHOLE);
     boolean isNew = !Files.exists(file);
     if (!isNew && !Files.exists(whole)) {
-      throw new UnreadableException("its last commit was cut short");
+      throw new UnreadableException("the last commit did not complete");
     }
     if (isNew) {
-      Directories.delete(whole); // of one that was deleted while it was written
+      Directories.delete(whole); // left over from a deleted store
     }
     try {
       DB db = DBMaker.fileDB(file.toFile()).fileChannelEnable().transactionEnable().make();

@@ -1,14 +1,13 @@
 /**
- * State that is derived from the data and kept only to save time: what MapDB holds.
+ * MapDB stores for state that is derived from the logs and kept only to save time.
  *
- * <p>A store is one file beside the data. It may be deleted whenever the server is down: whoever
- * keeps something in it can make it again from the logs, and must be able to tell that what it
- * finds does not belong to them (an old copy, another cluster's). A file that cannot be read is
- * deleted here, with a warning.
+ * <p>A store is one file next to the data, and may be deleted whenever the server is down. Its user
+ * must be able to rebuild the contents from the logs, and to detect contents that do not match
+ * them, such as an old copy or another cluster's. An unreadable file is deleted with a warning.
  *
- * <p>MapDB and what it needs are loaded when the first store is opened, not at start-up: their
- * classes take longer to load than the rest of a start together. So ask {@link
- * io.castellan.server.derived.DerivedStores#exists} first when there may be nothing to find.
+ * <p>MapDB and its dependencies are loaded when the first store is opened, because loading them
+ * takes longer than the rest of startup. Call {@link
+ * io.castellan.server.derived.DerivedStores#exists} first if the store may not exist.
  */
 @NullMarked
 package io.castellan.server.derived;

@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** JAAS files and {@code sasl.jaas.config} as people save and type them. */
+/** Tests the encodings and syntax variants accepted in JAAS files and {@code sasl.jaas.config}. */
 class JaasFormsTest {
   private static final String CLEAN =
       """
@@ -36,10 +36,11 @@ class JaasFormsTest {
   @TempDir Path dir;
 
   @Test
-  void everyFormOfAFileGivesWhatTheJdkReadsFromTheCleanOne() throws IOException {
+  void fileVariantsParseLikeCleanFileInJdk() throws IOException {
     JaasText parser = JaasText.ofFile(TextFile.of(CLEAN.getBytes(UTF_8)));
     parser.sections();
-    assertEquals(List.of(), parser.extensions(), "so the JDK reads it");
+    assertEquals(
+        List.of(), parser.extensions(), "the clean file uses no extensions, so the JDK parses it");
     JaasSection clean = read(CLEAN.getBytes(UTF_8));
     assertEquals("p #w\u00a0＝；密\t\"//", clean.users().get("a"));
 
@@ -57,7 +58,7 @@ class JaasFormsTest {
   }
 
   @Test
-  void aFileInGbkIsRead() throws IOException {
+  void readsGbkEncodedFile() throws IOException {
     String text = "KafkaServer { # 用户\n a.M required keyTab＝\"/数据/k\" user_a=\"x\"; };";
 
     JaasSection section = read(text.getBytes(Charset.forName("GBK")));
@@ -66,7 +67,7 @@ class JaasFormsTest {
   }
 
   @Test
-  void anErrorNamesTheLineAndNoPassword() {
+  void errorNamesLineAndOmitsPassword() {
     byte[] text = "\ufeffKafkaServer {\n a.M required\n password=top secret;\n};".getBytes(UTF_8);
 
     String message = String.valueOf(assertThrows(IOException.class, () -> read(text)).getMessage());
@@ -76,7 +77,7 @@ class JaasFormsTest {
   }
 
   @Test
-  void anInlineValueMayHaveCommentsAndQuotesAroundItsPasswords() {
+  void inlineValueAcceptsCommentsAndQuotes() {
     for (String text :
         List.of(
             "a.M required user_à=\"p #w\u00a0\"; # the users",
@@ -91,7 +92,7 @@ class JaasFormsTest {
   }
 
   @Test
-  void aBooleanEndsAtANoBreakSpace() throws IOException {
+  void noBreakSpaceTerminatesBoolean() throws IOException {
     String text = "KafkaServer { a.M required useKeyTab=true\u00a0storeKey=false；};";
 
     assertEquals(
@@ -100,7 +101,7 @@ class JaasFormsTest {
   }
 
   @Test
-  void aDuplicateOptionIsReportedWithItsLine() {
+  void reportsDuplicateOptionWithLineNumber() {
     String text = "S {\n a.M required user_a=\"x\"\n user_a=\"y\";\n};";
     JaasText parser = JaasText.ofFile(TextFile.of(text.getBytes(UTF_8)));
 
@@ -112,13 +113,13 @@ class JaasFormsTest {
   }
 
   @Test
-  void aLongValueIsRead() {
+  void readsVeryLongValue() {
     String token = "x".repeat(100_000);
 
     assertEquals(token, JaasSection.parse("s", "a required t=\"" + token + "\";").option("t"));
   }
 
-  /** As UTF-8 text arrives from a properties file. */
+  /** Returns UTF-8 text as it appears when a properties file is read as ISO-8859-1. */
   private static String misread(String text) {
     return new String(text.getBytes(UTF_8), ISO_8859_1);
   }

@@ -21,9 +21,9 @@ import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JAAS files and {@code sasl.jaas.config} values; each input is tried as both. The only permitted
- * failure is an {@link IllegalArgumentException}. A file that the JDK can read must give the same
- * modules, options and passwords as there.
+ * Fuzzes the JAAS parser, trying each input both as a file and as a {@code sasl.jaas.config} value.
+ * The only permitted failure is an {@link IllegalArgumentException}. A file that the JDK can read
+ * must yield the same modules, options and passwords as in the JDK.
  */
 class JaasFuzzTest implements FuzzTarget {
   private static final String MODULE =
@@ -71,7 +71,9 @@ class JaasFuzzTest implements FuzzTarget {
     return isValue || sections != null;
   }
 
-  /** Other encodings, non-ASCII blanks and full-width signs are meant to be read differently. */
+  /**
+   * Other encodings, non-ASCII spaces and full-width punctuation are deliberately read differently.
+   */
   private static boolean isReinterpreted(char c) {
     return c == '\ufffd' || (c >= 0x80 && TextFile.isBlank(c)) || TextFile.halfWidth(c) != c;
   }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class KerberosNameTest {
   @Test
-  void isTakenApart() {
+  void parsesServiceHostAndRealm() {
     assertEquals(
         new KerberosName("zk", "node1.example.org", "EXAMPLE.ORG"),
         KerberosName.parse("zk/node1.example.org@EXAMPLE.ORG"));
@@ -19,14 +19,14 @@ class KerberosNameTest {
   }
 
   @Test
-  void isRefusedInAnyOtherForm() {
+  void rejectsMalformedPrincipals() {
     for (String wrong : new String[] {"a@b@c", "a/b/c@R", "a@R/b"}) {
       assertThrows(IllegalArgumentException.class, () -> KerberosName.parse(wrong), wrong);
     }
   }
 
   @Test
-  void isShortenedByTheFirstRuleThatFits() {
+  void shortNameComesFromFirstMatchingRule() {
     assertEquals("bob", shorten("DEFAULT", "bob@OWN"));
     assertNull(shorten("DEFAULT", "bob@OTHER"));
     assertEquals("simple", shorten("DEFAULT", "simple"));
@@ -37,9 +37,9 @@ class KerberosNameTest {
     assertNull(shorten("RULE:[1:$1](a.*)", "bob@X"));
   }
 
-  /** As the principals of Active Directory need (KIP-203). */
+  /** Active Directory principals need case conversion (KIP-203). */
   @Test
-  void isWrittenInSmallOrCapitalLettersIfTheRuleSaysSo() {
+  void ruleConvertsToLowerOrUpperCase() {
     assertEquals("bob", shorten("RULE:[1:$1]/L", "BOB@X"));
     assertEquals("BOB", shorten("RULE:[1:$1]/U", "bob@X"));
     assertEquals("b.b", shorten("RULE:[1:$1@$0](.*@X)s/@.*///L DEFAULT", "B.B@X"));
@@ -47,15 +47,17 @@ class KerberosNameTest {
     assertEquals("bob", shorten("RULE:[1:$1](a.*)/L DEFAULT", "bob@OWN"));
   }
 
-  /** As stock: what is not short is no name, and no later rule is asked. */
+  /**
+   * As in Apache Kafka, a result that is not a simple name is rejected without trying later rules.
+   */
   @Test
-  void isNotShortWithARealm() {
+  void rejectsShortNameContainingRealmOrHost() {
     assertNull(shorten("RULE:[1:$1@$0] DEFAULT", "bob@OWN"));
     assertNull(shorten("RULE:[2:$1/$2]/L", "zk/h@OWN"));
   }
 
   @Test
-  void refusesWhatIsNoRule() {
+  void rejectsMalformedRules() {
     assertThrows(IllegalArgumentException.class, () -> ShortNames.parse("RULE:[1:$1", "OWN"));
     assertThrows(IllegalArgumentException.class, () -> ShortNames.parse("RULE:[1:$1](*)", "OWN"));
   }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.junit.jupiter.api.Test;
 
-/** Against the client of stock. */
+/** Tests the SCRAM server against Apache Kafka's SCRAM client and Castellan's own. */
 class ScramTest {
   private static final byte[] SALT = {1, 2, 3, 4};
 
@@ -48,7 +48,7 @@ class ScramTest {
   }
 
   @Test
-  void stockClientsProveWhoTheyAre() throws Exception {
+  void authenticatesApacheKafkaClient() throws Exception {
     for (ScramHash hash : ScramHash.values()) {
       talk(hash, "al,i=ce", "secret");
       assertThrows(SaslException.class, () -> talk(hash, "al,i=ce", "guess"));
@@ -61,7 +61,7 @@ class ScramTest {
   }
 
   @Test
-  void ourOwnLoginIsUnderstood() throws SaslException {
+  void authenticatesCastellanScramLogin() throws SaslException {
     for (ScramHash hash : ScramHash.values()) {
       SaslLogin.Attempt attempt = new ScramLogin(hash, "al,i=ce", "secret").begin("host");
       SaslExchange server = exchange(hash);
@@ -78,7 +78,7 @@ class ScramTest {
   }
 
   @Test
-  void oddMessagesAreRefused() {
+  void rejectsMalformedMessages() {
     for (String odd : new String[] {"", "n,,", "n,,n=x", "p=y,,n=al,r=1", "n,a=bob,n=x,r=1"}) {
       assertThrows(
           SaslException.class,
@@ -88,7 +88,7 @@ class ScramTest {
   }
 
   @Test
-  void jaasTextIsReadAsJaasReadsIt() {
+  void parsesInlineJaasConfig() {
     JaasSection section =
         JaasSection.parse(
             "KafkaServer",
@@ -100,7 +100,7 @@ class ScramTest {
   }
 
   @Test
-  void subjectsAreNamedByTheFirstRuleThatFits() {
+  void mapsCertificateSubjectWithFirstMatchingRule() {
     SubjectNames names = SubjectNames.parse("RULE:^CN=(.*?),OU=it.*$/$1/U, DEFAULT");
 
     assertEquals("BOB", names.of("CN=bob,OU=it,O=x"));

@@ -41,7 +41,7 @@ class UnsignedTokensTest {
   }
 
   @Test
-  void takesTheNameFromTheToken() throws SaslException {
+  void readsPrincipalAndLifetimeFromToken() throws SaslException {
     SaslExchange exchange = begin("");
     byte[] answer =
         exchange.answer(message("{'alg':'none'}", "{'sub':'ann','iat':999.5,'exp':1002}", ""));
@@ -52,7 +52,7 @@ class UnsignedTokensTest {
   }
 
   @Test
-  void refusesOnceTheClientHasBeenToldWhy() throws SaslException {
+  void sendsErrorStatusThenRejectsInvalidToken() throws SaslException {
     for (String claims :
         new String[] {
           "{'exp':1002}", "{'sub':'ann'}", "{'sub':'ann','exp':1000}", "{'sub':'a','exp':2,'iat':3}"

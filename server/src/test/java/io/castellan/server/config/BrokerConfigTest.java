@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerConfigTest {
   private static final Map<String, String> LEAST = Map.of("zookeeper.connect", "localhost:2181");
 
-  /** Keys that have no value which a broker starts with, but that of leaving them out. */
+  /** Keys that must be left unset for the broker to start. */
   private static final Set<String> REFUSED =
       Set.of(
           "process.roles",
@@ -37,7 +37,7 @@ class BrokerConfigTest {
       Pattern.compile("group\\.(consumer|streams)\\.((min|max)\\..*\\.(ms|replicas)|assignors)");
 
   @Test
-  void readsAFileWithOverridesAboveIt(@TempDir Path dir) throws Exception {
+  void commandLineOverridesTakePrecedenceOverFile(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("server.properties");
     Files.writeString(
         file,
@@ -63,7 +63,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void recoversSeveralLogsSideBySideUnlessToldOtherwise() {
+  void defaultsToMultipleRecoveryThreads() {
     assertTrue(BrokerConfig.of(LEAST).logs().recoveryThreadsPerDir() >= 2);
     Map<String, String> entries = new TreeMap<>(LEAST);
     entries.put("num.recovery.threads.per.data.dir", "1");
@@ -71,7 +71,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void namesTheFileInItsErrors(@TempDir Path dir) throws Exception {
+  void errorsNameTheFile(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("server.properties");
     assertEquals(file + ": no such file", refusal(() -> BrokerConfig.load(file, List.of())));
     Files.writeString(file, "zookeeper.connect=a:1\nbroker.id=many\n");
@@ -79,16 +79,18 @@ class BrokerConfigTest {
         file + ": Invalid value many for configuration broker.id: Not a number of type INT",
         refusal(() -> BrokerConfig.load(file, List.of())));
     assertEquals(
-        "--override: broker.id (expected: key=value)",
+        "--override: broker.id is not in the format key=value",
         refusal(() -> BrokerConfig.load(file, List.of("broker.id"))));
   }
 
   @Test
-  void obeysEveryKeyThatItSaysItObeysAndNoOther() {
+  void onlyKeysMarkedObeyedChangeTheConfig() {
     Map<String, String> base = new TreeMap<>(LEAST);
     base.put("zookeeper.connection.timeout.ms", "5");
-    base.put("password.encoder.secret", "s"); // the other keys say what is done by it
-    base.put("num.recovery.threads.per.data.dir", "1"); // unless set, it goes by the machine
+    // the other password.encoder keys apply only with a secret
+    base.put("password.encoder.secret", "s");
+    // the default depends on the machine
+    base.put("num.recovery.threads.per.data.dir", "1");
     Map<String, String> secured = new TreeMap<>(base);
     secured.put("listeners", "PLAINTEXT://:9092,SASL_SSL://:9093,SSL://:9094");
     secured.put("ssl.keystore.location", "/keys");
@@ -114,8 +116,8 @@ class BrokerConfigTest {
   }
 
   /**
-   * A bound between the settings of groups is obeyed by refusing what breaks it, and an algorithm
-   * by refusing one that nobody knows.
+   * Returns whether the entries change the config. For group bounds and algorithms, rejecting the
+   * value also counts as an effect.
    */
   private static boolean isAnother(BrokerConfig before, Map<String, String> entries) {
     try {
@@ -127,7 +129,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void takesItsIdFromEitherKey() {
+  void readsIdFromBrokerIdOrNodeId() {
     assertEquals(4, with("node.id", "4").identity().brokerId());
     assertEquals(-1, with().identity().brokerId());
     assertFalse(
@@ -135,7 +137,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void listensWhereOldFilesSay() {
+  void supportsLegacyHostNameAndPortKeys() {
     ListenerSettings old =
         with("host.name", "10.0.0.1", "port", "9999", "advertised.host.name", "kafka1").listeners();
 
@@ -144,7 +146,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void readsListenersWithNamesOfTheirOwn() {
+  void parsesCustomListenerNames() {
     ListenerSettings listeners =
         with(
                 "listeners", "inside://:9092,OUTSIDE://[::1]:9093",
@@ -158,80 +160,90 @@ class BrokerConfigTest {
   }
 
   @Test
-  void refusesWhatCannotWork() {
-    assertTrue(refusal(() -> BrokerConfig.of(Map.of())).startsWith("zookeeper.connect: not set"));
-    assertRefused("broker.id: -2 (expected: >= 0, or -1", "broker.id", "-2");
+  void rejectsInvalidConfigs() {
+    assertTrue(refusal(() -> BrokerConfig.of(Map.of())).startsWith("zookeeper.connect is not set"));
     assertRefused(
-        "broker.id: 1001 (expected: <= reserved.broker.max.id, 1000", "broker.id", "1001");
-    assertRefused("broker.id: -1 (expected: >= 0)", "broker.id.generation.enable", "false");
+        "broker.id: -2 is not a valid id. Use a number of at least 0, or -1", "broker.id", "-2");
     assertRefused(
-        "node.id: 2 (expected: the same as broker.id, 1)", "broker.id", "1", "node.id", "2");
+        "broker.id: 1001 is greater than reserved.broker.max.id (1000)", "broker.id", "1001");
+    assertRefused(
+        "broker.id: -1 is not a valid id. Use a number of at least 0",
+        "broker.id.generation.enable",
+        "false");
+    assertRefused(
+        "node.id is 2 but broker.id is 1. Set only one of them", "broker.id", "1", "node.id", "2");
     assertRefused("log.roll.ms: 0", "log.roll.ms", "0");
     assertRefused("log.retention.ms: 0", "log.retention.ms", "0");
     assertRefused("log.retention.ms: -5", "log.retention.ms", "-5");
-    assertRefused("log.dirs: empty", "log.dirs", " , ");
-    assertRefused("log.dirs: /a twice", "log.dirs", "/a,/a");
+    assertRefused("log.dirs: the list is empty", "log.dirs", " , ");
+    assertRefused("log.dirs: /a is listed twice", "log.dirs", "/a,/a");
     assertRefused("group.max.session.timeout.ms: 5", "group.max.session.timeout.ms", "5");
     assertRefused("offsets.commit.required.acks: 4", "offsets.commit.required.acks", "4");
     assertRefused("max.connections.per.ip: 0", "max.connections.per.ip", "0");
     assertRefused(
-        "replica.fetch.wait.max.ms: 500 (expected: <= replica.lag.time.max.ms, 400)",
+        "replica.fetch.wait.max.ms: 500 is too large. It must be at most replica.lag.time.max.ms"
+            + " (400)",
         "replica.lag.time.max.ms",
         "400");
     assertRefused(
-        "replica.fetch.wait.max.ms: 500 (expected: <= replica.socket.timeout.ms, 499)",
+        "replica.fetch.wait.max.ms: 500 is too large. It must be at most replica.socket.timeout.ms"
+            + " (499)",
         "replica.socket.timeout.ms",
         "499");
     assertRefused(
-        "compression.type: zstd (expected: another",
+        "compression.type: zstd requires inter.broker.protocol.version 2.1",
         "compression.type",
         "zstd",
         "inter.broker.protocol.version",
         "2.0");
     assertRefused(
-        "max.connections.per.ip.overrides: a (expected: host:count)",
+        "max.connections.per.ip.overrides: a is not in the format host:count",
         "max.connections.per.ip.overrides",
         "a");
     assertRefused(
-        "listeners: localhost:9092 (expected: NAME://host:port)", "listeners", "localhost:9092");
+        "listeners: localhost:9092 is not in the format NAME://host:port",
+        "listeners",
+        "localhost:9092");
     assertRefused(
-        "listeners: PLAINTEXT://:70000 (expected: a port", "listeners", "PLAINTEXT://:70000");
+        "listeners: PLAINTEXT://:70000 has an invalid port", "listeners", "PLAINTEXT://:70000");
     assertRefused(
-        "listeners: SSL speaks TLS (expected: ssl.keystore.location",
+        "listeners: SSL uses TLS but has no key store. Set ssl.keystore.location",
         "listeners",
         "PLAINTEXT://:9092,SSL://:9093");
     assertRefused(
-        "listeners: NEW (expected: a name in listener.security",
+        "listeners: NEW has no security protocol. Add it to listener.security",
         "listeners",
         "PLAINTEXT://:9092,NEW://:9093");
     assertRefused(
-        "listeners: [PLAINTEXT://:1, PLAINTEXT://:2] (expected: each",
+        "listeners: [PLAINTEXT://:1, PLAINTEXT://:2] uses a listener name more than once",
         "listeners",
         "PLAINTEXT://:1,PLAINTEXT://:2");
     assertRefused(
-        "advertised.listeners: PLAINTEXT://0.0.0.0:1 (",
+        "advertised.listeners: PLAINTEXT://0.0.0.0:1 cannot be reached",
         "advertised.listeners",
         "PLAINTEXT://0.0.0.0:1");
     assertRefused(
-        "advertised.listeners: SSL (expected: one of listeners",
+        "advertised.listeners: SSL is not defined in listeners",
         "advertised.listeners",
         "SSL://a:1");
     assertRefused(
-        "inter.broker.listener.name: X (expected: the name of an adv",
+        "inter.broker.listener.name: X is not an advertised listener",
         "inter.broker.listener.name",
         "x");
     assertRefused(
-        "control.plane.listener.name: PLAINTEXT (expected: the name of an adv",
+        "control.plane.listener.name: PLAINTEXT cannot be used. It must be one of the advertised",
         "control.plane.listener.name",
         "PLAINTEXT");
-    assertRefused("zookeeper.connect: a:b (expected: host:port)", "zookeeper.connect", "a:b");
-    assertRefused("zookeeper.connect: chroot /a/ (expected", "zookeeper.connect", "a:1/a/");
-    assertRefused("process.roles: broker (expected: unset", "process.roles", "broker");
+    assertRefused(
+        "zookeeper.connect: a:b is not a valid address. Use host:port", "zookeeper.connect", "a:b");
+    assertRefused(
+        "zookeeper.connect: chroot /a/ is not a valid path", "zookeeper.connect", "a:1/a/");
+    assertRefused("process.roles: broker selects KRaft mode", "process.roles", "broker");
   }
 
-  /** KIP-684: else nobody could log in by a password who has no certificate beside it. */
+  /** KIP-684: otherwise clients with a password but no certificate could not authenticate. */
   @Test
-  void asksWhoLogsInBySaslForACertificateOnlyByTheListenersOwnKey() {
+  void saslSslListenerRequestsClientCertificateOnlyWithPrefixedKey() {
     String[] settings = {
       "listeners", "PLAINTEXT://:1,SSL://:2,SASL_SSL://:3",
       "ssl.keystore.location", "/keys",
@@ -243,7 +255,8 @@ class BrokerConfigTest {
     assertEquals(ClientCertificates.NONE, asked(config, "SASL_SSL"));
     assertEquals(
         List.of(
-            "no effect: ssl.client.auth for SASL_SSL (SASL_SSL listeners request client certificates only with listener.name.<listener>.ssl.client.auth)"),
+            "no effect: ssl.client.auth for SASL_SSL (SASL_SSL listeners request client"
+                + " certificates only with listener.name.<listener>.ssl.client.auth)"),
         config.report().withoutEffectLines());
 
     settings[4] = "listener.name.sasl_ssl.ssl.client.auth";
@@ -252,9 +265,9 @@ class BrokerConfigTest {
     assertEquals(List.of(), config.report().withoutEffectLines());
   }
 
-  /** As stock's documentation has it. */
+  /** This form of the key is the one in Apache Kafka's documentation. */
   @Test
-  void limitsSessionsByMechanismToo() {
+  void maxReauthMsCanBeSetPerMechanism() {
     BrokerConfig config =
         with(
             "listeners",
@@ -279,9 +292,9 @@ class BrokerConfigTest {
         "soon");
   }
 
-  /** As stock: what a client's settings have left behind must not replace the JAAS file. */
+  /** As in Apache Kafka, a key left over from a client config must not replace the JAAS file. */
   @Test
-  void passesOverLoginsOfNoMechanism() {
+  void ignoresJaasConfigWithoutMechanismPrefix() {
     BrokerConfig config =
         with(
             "listeners", "PLAINTEXT://:1,SASL_PLAINTEXT://:2",
@@ -295,8 +308,8 @@ class BrokerConfigTest {
         Objects.requireNonNull(config.listeners().security("SASL_PLAINTEXT").sasl()).jaas());
     assertEquals(
         List.of(
-            "no effect: listener.name.sasl_plaintext.sasl.jaas.config, sasl.jaas.config (it must be set per mechanism, as"
-                + " listener.name.<listener>.<mechanism>.sasl.jaas.config)"),
+            "no effect: listener.name.sasl_plaintext.sasl.jaas.config, sasl.jaas.config (it must be"
+                + " set per mechanism, as listener.name.<listener>.<mechanism>.sasl.jaas.config)"),
         config.report().withoutEffectLines());
   }
 
@@ -304,18 +317,18 @@ class BrokerConfigTest {
     return Objects.requireNonNull(config.listeners().security(listener).tls()).clientCertificates();
   }
 
-  /** Without them clients could do what somebody has forbidden, on the brokers that have moved. */
+  /** Ignoring such a plugin would let clients bypass its restrictions on the migrated brokers. */
   @Test
-  void refusesClassesThatSayWhatClientsMayDo() {
+  void rejectsCustomPolicyAndPrincipalBuilderClasses() {
     String why =
-        " (expected: unset; classes written for stock cannot be loaded, and without it any topic"
-            + " would be let through)";
+        " is not supported. Castellan cannot load Apache Kafka plugins, and ignoring this one would"
+            + " allow any topic to be created. Remove the key to run without it";
     assertRefused(
         "create.topic.policy.class.name: org.example.Names" + why,
         "create.topic.policy.class.name",
         "org.example.Names");
     assertRefused(
-        "listener.name.a.principal.builder.class: org.example.Names (expected: unset",
+        "listener.name.a.principal.builder.class: org.example.Names is not supported",
         "listener.name.a.principal.builder.class",
         "org.example.Names");
     assertEquals(
@@ -328,7 +341,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void checksKeysOfOneListenerLikeTheirPlainForm() {
+  void validatesListenerPrefixedKeys() {
     assertRefused(
         "Invalid value -1 for configuration max.connections: ",
         "listener.name.inside.max.connections",
@@ -336,20 +349,20 @@ class BrokerConfigTest {
   }
 
   @Test
-  void tellsWhichKeysHaveNoEffectAndWhichAreUnknown() {
+  void reportsUnknownKeysAndKeysWithoutEffect() {
     KeyReport report =
         with("num.io.threads", "4", "sasl.login.class", "x", "log.dris", "/a").report();
 
     assertEquals(List.of("num.io.threads"), report.withoutEffect().get(KeyEffect.SELF_SIZED));
     assertEquals(List.of("sasl.login.class"), report.withoutEffect().get(KeyEffect.SECURITY));
-    assertEquals(List.of("unknown key log.dris, perhaps log.dirs is meant"), report.unknown());
+    assertEquals(List.of("unknown key log.dris, did you mean log.dirs?"), report.unknown());
     assertEquals(
         "no effect: num.io.threads (Castellan sizes its threads and queues from the machine)",
         report.withoutEffectLines().get(0));
   }
 
   @Test
-  void saysWhichSettingsAreNotThoseOfAListener() {
+  void reportsKeysThatCannotBeSetPerListener() {
     BrokerConfig config =
         with(
             "listener.name.plaintext.max.connections", "5",
@@ -360,27 +373,31 @@ class BrokerConfigTest {
     assertEquals(Map.of("PLAINTEXT", 9), config.sockets().connectionRateByListener());
     assertEquals(
         List.of(
-            "no effect: listener.name.plaintext.log.retention.hours (it applies to the whole broker and cannot be set per listener)"),
+            "no effect: listener.name.plaintext.log.retention.hours (it applies to the whole broker"
+                + " and cannot be set per listener)"),
         config.report().withoutEffectLines());
   }
 
   @Test
-  void refusesWhatNoGroupCouldInherit() {
+  void rejectsGroupDefaultsOutsideTheirBounds() {
     assertRefused(
-        "group.consumer.session.timeout.ms: 44999 (expected: >= group.consumer.min.session",
+        "group.consumer.session.timeout.ms: 44999 is out of range. It must be >="
+            + " group.consumer.min.session",
         "group.consumer.session.timeout.ms",
         "44999");
     assertRefused(
-        "group.share.heartbeat.interval.ms: 5000 (expected: <= group.share.max.heartbeat",
+        "group.share.heartbeat.interval.ms: 5000 is out of range. It must be <="
+            + " group.share.max.heartbeat",
         "group.share.max.heartbeat.interval.ms",
         "4000");
     assertRefused(
-        "group.streams.num.standby.replicas: 3 (expected: <= group.streams.max.standby.replicas, 2",
+        "group.streams.num.standby.replicas: 3 is out of range. It must be <="
+            + " group.streams.max.standby.replicas (2)",
         "group.streams.num.standby.replicas",
         "3");
     assertRefused(
-        "group.share.heartbeat.interval.ms: 45000 (expected: < group.share.session.timeout.ms,"
-            + " 45000",
+        "group.share.heartbeat.interval.ms: 45000 is out of range. It must be <"
+            + " group.share.session.timeout.ms (45000)",
         "group.share.heartbeat.interval.ms",
         "45000",
         "group.share.max.heartbeat.interval.ms",
@@ -388,12 +405,12 @@ class BrokerConfigTest {
   }
 
   @Test
-  void neverPrintsAPassword() {
+  void toStringOmitsPasswords() {
     assertFalse(with("ssl.key.password", "hunter2").toString().contains("hunter2"));
   }
 
   @Test
-  void givesTopicsWhatTheBrokerSaysInTheirUnits() {
+  void topicsInheritBrokerDefaultsWithUnitConversion() {
     Settings broker =
         with("log.retention.minutes", "3", "log.retention.hours", "9", "log.roll.hours", "2")
             .settings();
@@ -413,7 +430,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void usesWhatItCanOfStoredTopicSettings() {
+  void skipsInvalidAndUnknownStoredTopicConfigs() {
     List<String> problems = new ArrayList<>();
     Map<String, String> usable =
         TopicConfig.usable(
@@ -426,7 +443,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void fallsBackToTheOlderTimestampLimit() {
+  void fallsBackToTimestampDifferenceMaxMs() {
     TopicConfig topic =
         with(
                 "log.message.timestamp.difference.max.ms",
@@ -439,13 +456,15 @@ class BrokerConfigTest {
     assertEquals(7, topic.timestampAfterMaxMs());
   }
 
-  /** A value that differs from the default, with whatever other key makes it valid. */
+  /**
+   * Returns a non-default value for the key, together with any other keys needed to make it valid.
+   */
   private static Map<String, String> anotherValue(ConfigKey key) {
     return switch (key.name()) {
       case "listeners" -> Map.of(key.name(), "PLAINTEXT://:9100");
       case "advertised.listeners" -> Map.of(key.name(), "PLAINTEXT://elsewhere:9092");
       case "listener.security.protocol.map" -> Map.of(key.name(), "PLAINTEXT:PLAINTEXT");
-      // Any other has to be listened on.
+      // Any other value must name an existing listener.
       case "security.inter.broker.protocol",
           "inter.broker.listener.name",
           "control.plane.listener.name" ->
@@ -553,7 +572,7 @@ class BrokerConfigTest {
     return values;
   }
 
-  /** What a share group is told that sets too much: it names the lowest and the highest value. */
+  /** Returns the errors for out-of-range share group overrides, which contain the bounds. */
   private static List<String> boundsOfShareGroups(Settings broker) {
     return ConfigTable.group().keys().stream()
         .filter(key -> key.name().startsWith("share.") && key.effect() == KeyEffect.OBEYED)

@@ -13,14 +13,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the cluster sets above a broker's file. */
+/** Tests dynamic config layered on top of server.properties. */
 class BrokerLayersTest {
   private static final String FILES = "org.apache.kafka.common.config.provider.FileConfigProvider";
 
   private static final Settings PLAIN = Settings.of(ConfigTable.broker(), Map.of());
 
   @Test
-  void valuesMayStandElsewhere(@TempDir Path directory) throws Exception {
+  void resolvesConfigProviderReferencesInDynamicValues(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("values"), "days=7200000");
     String days = "${file:" + file + ":days}";
     Settings withProviders =
@@ -37,14 +37,14 @@ class BrokerLayersTest {
     assertEquals(7_200_000, retention(withProviders, Map.of("log.retention.ms", days), problems));
     assertEquals(7_200_000, retention(PLAIN, withOwn, problems));
     assertEquals(List.of(), problems);
-    // Nobody says what these mean.
+    // Without a provider, the reference is an invalid value.
     assertEquals(604_800_000, retention(PLAIN, Map.of("log.retention.ms", days), problems));
     assertEquals(1, problems.size());
   }
 
-  /** Whoever may change settings need not be one who may read files. */
+  /** Permission to alter configs does not imply permission to read files. */
   @Test
-  void whatStandsElsewhereIsNotTold(@TempDir Path directory) throws Exception {
+  void errorOmitsValueResolvedFromProvider(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("values"), "password=secret");
     String reference = "${file:" + file + ":password}";
     Map<String, String> stored =
@@ -57,13 +57,13 @@ class BrokerLayersTest {
             ConfigException.class,
             () -> BrokerLayers.check(PLAIN, stored, Set.of("log.retention.ms")));
     assertEquals(
-        "log.retention.ms: " + reference + ": what stands there is no value for it",
+        "log.retention.ms: " + reference + ": the resolved value is not valid for this key",
         refused.getMessage());
   }
 
-  /** The value that is quoted need not be one of those that are set now. */
+  /** The message could quote any value, not only one that is being changed. */
   @Test
-  void aProblemIsToldByNamesAloneWhereAnyPlaceFetchesValues() {
+  void errorNamesOnlyKeysIfAnyLayerUsesProvider() {
     ConfigException problem = new ConfigException("listeners: SECRET");
     Map<String, String> own = Map.of("listeners", "x");
     Map<String, String> fetching =
@@ -73,13 +73,14 @@ class BrokerLayersTest {
 
     assertEquals("listeners: SECRET", BrokerLayers.told(problem, PLAIN, List.of(own, password)));
     assertEquals(
-        "max.connections.per.ip.overrides: what stands elsewhere, or another value, cannot be used",
+        "max.connections.per.ip.overrides: a value from a config provider, or another value, is"
+            + " invalid",
         BrokerLayers.told(problem, PLAIN, List.of(own, fetching)));
   }
 
-  /** Else another provider would read what the operator's may not. */
+  /** Otherwise a dynamically added provider could read files that the static one may not. */
   @Test
-  void limitsInTheFileHoldForAllThatIsSetAboveIt(@TempDir Path directory) throws Exception {
+  void staticProviderRestrictionsApplyToDynamicConfig(@TempDir Path directory) throws Exception {
     Path open = Files.createDirectory(directory.resolve("open"));
     Files.writeString(open.resolve("values"), "days=5");
     Files.writeString(directory.resolve("values"), "days=5");

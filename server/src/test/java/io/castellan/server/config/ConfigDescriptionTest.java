@@ -21,7 +21,7 @@ class ConfigDescriptionTest {
               "compression.type", "lz4"));
 
   @Test
-  void listsTheKeysOfStock() {
+  void listsSameKeysAsApacheKafka() {
     assertEquals(36, ConfigDescription.ofTopic(Map.of(), BrokerLayers.of(FILE)).size());
     long internal =
         ConfigTable.broker().keys().stream().filter(k -> k.line().equals("internal")).count();
@@ -29,7 +29,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void putsTheStrongestPlaceFirst() {
+  void ordersSynonymsByPrecedence() {
     BrokerLayers layers =
         new BrokerLayers(
             FILE, Map.of("compression.type", "gzip"), Map.of("compression.type", "zstd"));
@@ -53,7 +53,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void inheritsAcrossUnitsWithoutASynonymAsStockDoes() {
+  void valueInheritedAcrossUnitsHasNoSynonyms() {
     ConfigDescription retention =
         find(ConfigDescription.ofTopic(Map.of(), BrokerLayers.of(FILE)), "retention.ms");
 
@@ -63,7 +63,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void withholdsSecretsAndWhatItDoesNotKnow() {
+  void redactsPasswordsAndUnknownKeys() {
     List<ConfigDescription> all = ConfigDescription.ofBroker(BrokerLayers.of(FILE));
 
     assertFalse(all.toString().contains("hunter"));
@@ -77,7 +77,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void tellsTheRatesOfReplicationThatOnlyTheClusterHas() {
+  void describesReplicationThrottleRates() {
     String key = "leader.replication.throttled.rate";
 
     ConfigDescription rate =
@@ -94,7 +94,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void tellsOfTheDefaultsOfAllBrokersOnlyWhatTheClusterSets() {
+  void brokerDefaultsListOnlyClusterWideDynamicKeys() {
     BrokerLayers layers = new BrokerLayers(FILE, Map.of("compression.type", "gzip"), Map.of());
 
     List<ConfigDescription> all = ConfigDescription.ofBrokerDefaults(layers);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Configuration files as people save and type them. */
+/** Tests the encodings and syntax variants accepted in config files. */
 class ConfigFileTest {
   private static final Charset GBK = Charset.forName("GBK");
   private static final String BROKER =
@@ -60,7 +60,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void everyFormOfServerPropertiesGivesTheCleanValuesAndOneWarning() throws IOException {
+  void serverPropertiesVariantsParseLikeCleanFileWithOneWarning() throws IOException {
     BrokerConfig clean = broker(BROKER.getBytes(UTF_8));
     assertEquals(List.of(), clean.report().warnings());
 
@@ -73,7 +73,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void everyFormOfZooCfgAndItsDynamicFileGivesTheCleanValues() throws IOException {
+  void zooCfgAndDynamicFileVariantsParseLikeCleanFiles() throws IOException {
     Path dynamic = dir.resolve("zoo.cfg.dynamic");
     String servers = "server.1=a:1:2;2181\nserver.2=b:1:2:observer;b:2182\n";
     String text =
@@ -94,7 +94,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void theWarningNamesFileLineAndCause() throws IOException {
+  void warningNamesFileLineAndCause() throws IOException {
     String text = "\ufeff" + BROKER.replace("=3", "=3 # ours");
 
     assertEquals(
@@ -107,7 +107,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void nonAsciiCommentLinesAndWindowsLineEndsAreClean() throws IOException {
+  void nonAsciiCommentsAndCrlfCauseNoWarning() throws IOException {
     String text = ("# 数据目录\n" + BROKER).replace("\n", "\r\n");
 
     assertEquals(List.of(), broker(text.getBytes(GBK)).report().warnings());
@@ -115,7 +115,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void aPathIsDecodedInTheEncodingOfItsFile() {
+  void decodesPathInEncodingOfFile() {
     for (Charset charset : List.of(UTF_8, GBK, UTF_16LE)) {
       assertEquals("/数据：一/目录", value("dataDir=/数据：一/目录\n".getBytes(charset)), charset.name());
     }
@@ -126,7 +126,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void aHashIsDataUnlessAnUnquotedBlankPrecedesIt() {
+  void hashStartsCommentOnlyAfterUnquotedWhitespace() {
     assertEquals("/a#b", value("dataDir=/a#b".getBytes(UTF_8)));
     assertEquals("/a #b", value("dataDir=\"/a #b\" # c".getBytes(UTF_8)));
     assertEquals("/a #b", value("dataDir=/a \\#b".getBytes(UTF_8)));
@@ -134,7 +134,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void freeTextIsWhatApacheReads() throws IOException {
+  void freeTextValuesMatchApacheKafka() throws IOException {
     String free =
         """
         ssl.keystore.password="pä，ss＝ #word"\u00a0
@@ -156,7 +156,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void namesLoseTheirComments() throws IOException {
+  void stripsCommentsFromRackAndSuperUsers() throws IOException {
     String text = BROKER + "broker.rack=r1 # left\nsuper.users=User:a;User:b # admins\n";
     Map<String, String> values = broker(text.getBytes(UTF_8)).settings().originals();
 
@@ -165,7 +165,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void principalsMayHaveFullWidthSeparatorsAndKeepTheirNames() throws IOException {
+  void superUsersAcceptFullWidthSeparators() throws IOException {
     BrokerConfig clean = broker((BROKER + "super.users=User:a：b; User:c\n").getBytes(UTF_8));
     BrokerConfig wide = broker((BROKER + "super.users=User：a：b； User：c\n").getBytes(UTF_8));
 
@@ -175,7 +175,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void plainPropertiesSyntaxGivesWhatTheJdkGives() {
+  void standardSyntaxMatchesJdkProperties() {
     Random random = new Random(1);
     String alphabet = "ab==::  \t\\\\\n\n\r!tn";
     for (int round = 0; round < 20_000; round++) {
@@ -183,7 +183,7 @@ class ConfigFileTest {
       random.ints(12, 0, alphabet.length()).forEach(i -> text.append(alphabet.charAt(i)));
       byte[] bytes = text.toString().getBytes(UTF_8);
       Map<String, String> expected = PropertiesFile.parseOrEmpty(bytes);
-      expected.remove(""); // what a lone backslash leaves
+      expected.remove(""); // a lone backslash yields an empty key
       for (ValueSyntax syntax : List.of(ValueSyntax.PLAIN, ValueSyntax.PATH, ValueSyntax.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
         ConfigParser.parse(TextFile.of(bytes), key -> syntax)
@@ -195,7 +195,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void anAmbiguousDataDirectoryIsRefusedWithLineAndCause() {
+  void rejectsAmbiguousDataDirectoryWithLineAndCause() {
     Map<String, String> causes =
         Map.of(
             "D:\\kafka\\temp", "log.dirs contains a backslash",
@@ -217,7 +217,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void ofADuplicateKeyTheLastCountsWithAWarning() throws IOException {
+  void lastDuplicateKeyWinsWithWarning() throws IOException {
     BrokerConfig config = broker((BROKER + "num.partitions=5\n").getBytes(UTF_8));
 
     assertEquals(5, config.settings().getInt("num.partitions"));
@@ -230,36 +230,35 @@ class ConfigFileTest {
   }
 
   @Test
-  void aKeyInTheWrongCaseIsReportedAndNotApplied() throws IOException {
+  void keyInWrongCaseIsReportedAndIgnored() throws IOException {
     String more = "Num.Partitions=5\nlistener.name.PLAINTEXT.max.connections=5\n";
     BrokerConfig config = broker((BROKER + more).getBytes(UTF_8));
 
     assertEquals(3, config.settings().getInt("num.partitions"));
     assertEquals(
         List.of(
-            "line 7: unknown key Num.Partitions, perhaps num.partitions is meant (keys are"
+            "line 7: unknown key Num.Partitions, did you mean num.partitions? (keys are"
                 + " case-sensitive)",
-            "line 8: unknown key listener.name.PLAINTEXT.max.connections, perhaps"
-                + " listener.name.plaintext.max.connections is meant (keys are case-sensitive)"),
+            "line 8: unknown key listener.name.PLAINTEXT.max.connections, did you mean"
+                + " listener.name.plaintext.max.connections? (keys are case-sensitive)"),
         config.report().unknown());
   }
 
   @Test
-  void aTypoThatStopsTheStartIsNamed() {
+  void startupErrorNamesMisspelledKey() {
     assertEquals(
         dir.resolve("zoo.cfg")
-            + ": clientPort: not set (expected: a port); line 2: unknown key clinetPort, perhaps"
-            + " clientPort is meant",
+            + ": clientPort is not set. Add a line such as clientPort=2181; line 2: unknown key"
+            + " clinetPort, did you mean clientPort?",
         refusal(() -> zoo("dataDir=/a\nclinetPort=2181\n".getBytes(UTF_8))));
     String message = refusal(() -> broker(BROKER.replace("connect", "conect").getBytes(UTF_8)));
     assertTrue(
-        message.endsWith(
-            "line 6: unknown key zookeeper.conect, perhaps zookeeper.connect is meant"),
+        message.endsWith("line 6: unknown key zookeeper.conect, did you mean zookeeper.connect?"),
         message);
   }
 
   @Test
-  void myidIsItsFirstNumber() throws IOException {
+  void readsFirstNumberOfMyid() throws IOException {
     byte[] cfg =
         "dataDir=%s\ninitLimit=5\nsyncLimit=2\nserver.12=a:1:2;3\nserver.13=b:1:2;3\n"
             .formatted(dir)
@@ -284,7 +283,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void reconfigRewritesEveryFormOfZooCfg() throws IOException {
+  void reconfigRewritesEveryZooCfgVariant() throws IOException {
     Path dynamic = Files.writeString(dir.resolve("zoo #1.dynamic.5"), "server.1=c:1:2;2181\n");
     String text = "server.1=a:1:2\nclientPort=2181\ndataDir=/srv/zk\nserver.2=b:1:2\ntickTime=7\n";
 
@@ -304,7 +303,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void aZeroedProposalIsIgnoredWithAWarning() throws IOException {
+  void ignoresZeroedProposalFileWithWarning() throws IOException {
     Path dynamic = Files.writeString(dir.resolve("zoo.cfg.dynamic.5"), "server.1=a:1:2;2181\n");
     Path next = Files.write(dir.resolve("zoo.cfg.dynamic.next"), new byte[40]);
 
@@ -315,7 +314,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void theTextForAdministratorsHidesSecretsInEveryForm() throws IOException {
+  void adminServerTextHidesSecrets() throws IOException {
     String text = "dataDir=/a\nclientPort=1\nexport ssl.keyStore.password＝sec\\\n  ret2\n";
 
     String shown = zoo(text.getBytes(UTF_8)).text();
@@ -324,7 +323,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void aClientsPropertiesAreReadTheSameWay() throws IOException {
+  void clientPropertiesUseSameLenientSyntax() throws IOException {
     String text =
         """
         \ufeffsecurity.protocol=SASL_PLAINTEXT # c
@@ -339,7 +338,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void aClientsSecurityKeyInTheWrongCaseIsReported() throws IOException {
+  void reportsClientSecurityKeyInWrongCase() throws IOException {
     Path file = Files.writeString(dir.resolve("client"), "acks=all\nSecurity.Protocol=SSL\n");
     List<String> warnings = new ArrayList<>();
 
@@ -348,8 +347,8 @@ class ConfigFileTest {
     assertEquals(
         List.of(
             file
-                + ": line 2: unknown key Security.Protocol, perhaps security.protocol is meant"
-                + " (keys are case-sensitive)"),
+                + ": line 2: unknown key Security.Protocol, did you mean security.protocol? (keys"
+                + " are case-sensitive)"),
         warnings);
   }
 

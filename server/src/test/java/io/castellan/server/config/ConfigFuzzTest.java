@@ -17,11 +17,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * zoo.cfg, server.properties and myid, from bytes to typed settings. The only permitted failure is
- * a {@link ConfigException}.
+ * Fuzzes the loading of zoo.cfg, server.properties and myid, from bytes to typed config. The only
+ * permitted failure is a {@link ConfigException}.
  *
- * <p>Input: a letter that selects the kind of file, and the file, in which {@code @/} stands for
- * the scratch directory. A file that names other paths is parsed but not loaded.
+ * <p>The input is a letter that selects the kind of file, followed by the file, in which {@code @/}
+ * stands for the scratch directory. A file that names other paths is parsed but not loaded.
  */
 class ConfigFuzzTest implements FuzzTarget {
   private static final String ZOO_CFG = "dataDir=@/.\nclientPort=2181\n";
@@ -135,7 +135,7 @@ class ConfigFuzzTest implements FuzzTarget {
     }
   }
 
-  /** Whether loading these values looks at no file outside the scratch directory. */
+  /** Returns whether loading these values reads no file outside the scratch directory. */
   private static boolean staysIn(String scratch, Map<String, String> values, char kind) {
     for (Map.Entry<String, String> entry : values.entrySet()) {
       if (entry.getKey().contains("config.providers")) {

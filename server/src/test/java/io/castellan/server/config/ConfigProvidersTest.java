@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock and ours read the same values from the same places. */
+/** Checks that Castellan resolves config provider references as Apache Kafka does. */
 class ConfigProvidersTest {
   private static final String CLASSES = "org.apache.kafka.common.config.provider.";
 
@@ -30,7 +30,7 @@ class ConfigProvidersTest {
   }
 
   @Test
-  void findsWhatStockFinds() {
+  void resolvesSameValuesAsApacheKafka() {
     Map<String, String> entries = providers();
     entries.put("plain", "5");
     entries.put("password", "${file:" + file + ":admin}");
@@ -46,14 +46,14 @@ class ConfigProvidersTest {
   }
 
   @Test
-  void changesNothingWhereNobodyIsListed() {
+  void leavesReferencesUnchangedWithoutProviders() {
     Map<String, String> entries = Map.of("password", "${file:" + file + ":admin}");
 
     assertEquals(entries, ConfigProviders.resolve(entries, Map.of()));
   }
 
   @Test
-  void keepsToWhatIsAllowed() throws Exception {
+  void enforcesAllowedPathsAndAllowlistPattern() throws Exception {
     Path open = Files.createDirectory(directory.resolve("open"));
     Files.writeString(open.resolve("a"), "b=c");
     Map<String, String> entries = providers();
@@ -65,13 +65,15 @@ class ConfigProvidersTest {
     for (String refused :
         List.of("${file:" + file + ":admin}", "${file:" + open + "/../token:a}", "${env:HOME}")) {
       entries.put("k", refused);
-      assertEquals("k: " + refused + ": no such value, or not an allowed one", refusal(entries));
+      assertEquals(
+          "k: " + refused + ": the value does not exist, or the provider is not allowed to read it",
+          refusal(entries));
     }
   }
 
-  /** Stock would take the reference itself for the password. */
+  /** Apache Kafka would use the reference text itself as the password. */
   @Test
-  void refusesWhatItCannotFind() {
+  void rejectsUnresolvableReferences() {
     Map<String, String> entries = providers();
     for (String missing :
         List.of(
@@ -80,22 +82,27 @@ class ConfigProvidersTest {
             "${directory:" + directory + "/open:../token}",
             "${env:NO_SUCH_VARIABLE}")) {
       entries.put("k", missing);
-      assertEquals("k: " + missing + ": no such value, or not an allowed one", refusal(entries));
+      assertEquals(
+          "k: " + missing + ": the value does not exist, or the provider is not allowed to read it",
+          refusal(entries));
     }
     entries.put("k", "${file:/no/such/file:a}");
     assertTrue(refusal(entries).startsWith("k: ${file:/no/such/file:a}: cannot be read: "));
     entries.put("config.providers", "vault");
     entries.put("k", "${vault:a}");
-    assertTrue(refusal(entries).startsWith("config.providers.vault.class: not set (expected: "));
+    assertTrue(
+        refusal(entries)
+            .startsWith("config.providers.vault.class: an empty class name is not supported"));
     entries.put("config.providers.vault.class", "org.example.Vault");
     assertTrue(
-        refusal(entries).startsWith("config.providers.vault.class: org.example.Vault (expected: "));
+        refusal(entries)
+            .startsWith("config.providers.vault.class: org.example.Vault is not supported"));
     entries.put("k", "no value of it");
     assertEquals(entries, ConfigProviders.resolve(entries, Map.of()));
   }
 
   @Test
-  void readsNeitherDevicesNorHugeFiles() throws Exception {
+  void rejectsDevicesAndOversizedFiles() throws Exception {
     Path huge = Files.write(directory.resolve("huge"), new byte[2 << 20]);
     Map<String, String> entries = providers();
     for (String place :
@@ -106,7 +113,7 @@ class ConfigProvidersTest {
   }
 
   @Test
-  void servesTheFilesOfToolsToo() throws Exception {
+  void resolvesReferencesInToolClientConfig() throws Exception {
     Path tool = directory.resolve("client.properties");
     Files.writeString(
         tool,

@@ -16,10 +16,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The encodings and the syntax of config files. The only permitted failure is a {@link
- * ConfigException}. An ASCII file that uses no extension must give what {@link
- * java.util.Properties} gives, and the rewrite of a zoo.cfg after a reconfig must keep its other
- * values.
+ * Fuzzes the encodings and syntax of config files. The only permitted failure is a {@link
+ * ConfigException}. An ASCII file in standard syntax must give the same result as {@link
+ * java.util.Properties}, and rewriting a zoo.cfg after a reconfig must preserve its other values.
  */
 class ConfigSyntaxFuzzTest implements FuzzTarget {
   private static final String STANDARD =
@@ -76,7 +75,8 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
     List<ConfigParser.Entry> entries = ConfigParser.parse(TextFile.of(file), syntax);
     Map<String, String> values = new TreeMap<>();
     entries.forEach(entry -> values.put(entry.key(), entry.value()));
-    values.remove(""); // Properties makes an empty key of a lone backslash; no such key is used
+    // Properties turns a lone backslash into an empty key, which is never used
+    values.remove("");
     if (isAscii(file) && entries.stream().allMatch(entry -> entry.extensions().isEmpty())) {
       Map<String, String> expected = PropertiesFile.parseOrEmpty(file);
       expected.remove("");

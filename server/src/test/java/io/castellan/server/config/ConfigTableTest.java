@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class ConfigTableTest {
   @Test
-  void knowsEveryBrokerKeyOfStock392() {
+  void hasEveryBrokerKeyOfKafka392() {
     List<ConfigKey> keys =
         ConfigTable.broker().keys().stream()
             .filter(k -> List.of("3.9", "internal").contains(k.line()))
@@ -29,7 +29,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void knowsEveryTopicKeyOfTheStockClients() throws Exception {
+  void hasEveryTopicKeyOfApacheClient() throws Exception {
     Set<String> ours = new TreeSet<>();
     ConfigTable.topic().keys().forEach(k -> ours.add(k.name()));
     List<String> missing = new ArrayList<>();
@@ -44,7 +44,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void acceptsItsOwnDefaults() {
+  void allDefaultsAreValid() {
     for (ConfigTable table :
         List.of(ConfigTable.broker(), ConfigTable.topic(), ConfigTable.zoo())) {
       for (ConfigKey key : table.keys()) {
@@ -56,7 +56,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void inheritsOnlyFromBrokerKeysThatExistWithDefaultsThatAgree() {
+  void topicDefaultsMatchInheritedBrokerDefaults() {
     Settings broker = Settings.of(ConfigTable.broker(), Map.of());
     for (ConfigKey key : ConfigTable.topic().keys()) {
       key.inherits().forEach(name -> assertNotNull(ConfigTable.broker().find(name), name));
@@ -66,7 +66,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void describesEveryKeyInOneSentence() {
+  void everyKeyHasDescription() {
     for (ConfigTable table :
         List.of(ConfigTable.broker(), ConfigTable.topic(), ConfigTable.zoo())) {
       for (ConfigKey key : table.keys()) {
@@ -78,7 +78,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void findsTheKeyThatWasMeant() {
+  void suggestsKeyForMisspelling() {
     assertEquals("clientPort", ConfigTable.zoo().nearest("clinetPort"));
     assertEquals("log.retention.hours", ConfigTable.broker().nearest("log.retension.hour"));
     assertEquals("num.partitions", ConfigTable.broker().nearest("num.partition"));
@@ -86,7 +86,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void refusesValuesInStocksWords() {
+  void rejectsInvalidValuesWithApacheWording() {
     assertRefused(
         "num.partitions",
         "0",
@@ -117,7 +117,7 @@ class ConfigTableTest {
   }
 
   @Test
-  void readsValuesAsStockDoes() {
+  void parsesValuesLikeApacheKafka() {
     assertEquals(true, ConfigTable.broker().get("delete.topic.enable").parse(" TRUE "));
     assertEquals(7, ConfigTable.broker().get("num.partitions").parse(" 7 "));
     assertEquals(

@@ -16,14 +16,17 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An installation that has data under the literal reading of its files stays there. */
+/**
+ * Checks that an installation with data under the literal reading of its config keeps using that
+ * data.
+ */
 class DataLocationsTest {
   private static final String CONNECT = "zookeeper.connect=a:2181\n";
 
   @TempDir Path dir;
 
   @Test
-  void directoriesThatACommentMadeStayInUse() throws IOException {
+  void keepsExistingLogDirsWhoseNamesIncludeComment() throws IOException {
     String text = CONNECT + "log.dirs=@/data   # big disk, @/keep\n";
     assertEquals(List.of(dir.resolve("data")), broker(text).logs().dirs());
 
@@ -37,7 +40,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void dataInADirectoryOfBothReadingsDecidesNothing() throws IOException {
+  void dataInDirectoryCommonToBothReadingsKeepsIntendedDirs() throws IOException {
     brokerData("a", 1, "c");
 
     assertEquals(
@@ -46,7 +49,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void theFallbackOfAHiddenKeyStaysInUse() throws IOException {
+  void keepsFallbackLogDirWhenApacheKafkaIgnoredLogDirsLine() throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -58,7 +61,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aFallbackThatBelongsToAnotherBrokerIsNotTaken() throws IOException {
+  void ignoresFallbackLogDirOfAnotherBroker() throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -70,7 +73,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aGeneratedBrokerIdStaysInUse() throws IOException {
+  void keepsGeneratedBrokerId() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -79,12 +82,12 @@ class DataLocationsTest {
     brokerData("data", 1001, "c");
     BrokerConfig config = broker(text);
 
-    assertEquals(-1, config.identity().brokerId(), "so the id of meta.properties counts");
+    assertEquals(-1, config.identity().brokerId(), "so the id in meta.properties is used");
     assertWarns("already belong to broker 1001", config.report());
   }
 
   @Test
-  void anAmbiguousDirectoryThatExistsStaysInUse() throws IOException {
+  void keepsAmbiguousDirectoryThatExists() throws IOException {
     brokerData("${HOME}", 1, "c");
 
     BrokerConfig config = broker(CONNECT + "log.dirs=@/${HOME}\n");
@@ -94,7 +97,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void theLiteralChrootIsOfferedOnlyIfItDiffers() throws IOException {
+  void literalChrootIsPresentOnlyIfDifferent() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -105,7 +108,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aChrootInACommentCountsOnlyIfABrokerCouldConnectWithIt() throws IOException {
+  void chrootInCommentAppliesOnlyIfConnectStringIsUsable() throws IOException {
     for (String connect :
         List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
       assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
@@ -119,7 +122,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aDataDirThatWasCreatedInAnAsciiLocaleStaysInUse() throws IOException {
+  void keepsDataDirCreatedInAsciiLocale() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk #数据\n";
     Path created = Files.createDirectories(dir.resolve("zk #??????/version-2"));
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
@@ -131,7 +134,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aDataDirThatACommentMadeStaysInUse() throws IOException {
+  void keepsDataDirWhoseNameIncludesComment() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk # data\n";
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
 
@@ -142,7 +145,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void aDataDirThatWasReadAsIso88591StaysInUse() throws IOException {
+  void keepsDataDirThatWasDecodedAsIso88591() throws IOException {
     assumeTrue("UTF-8".equals(System.getProperty("sun.jnu.encoding")), "needs a UTF-8 locale");
     String text = "clientPort=1\ndataDir=@/数据\n";
     assertEquals(dir.resolve("数据"), zoo(text).disk().dataDir());
@@ -154,7 +157,7 @@ class DataLocationsTest {
   }
 
   @Test
-  void transactionLogsStayInDataDirIfDataLogDirWasHidden() throws IOException {
+  void keepsTxnLogsInDataDirWhenApacheZooKeeperIgnoredDataLogDir() throws IOException {
     String text = "\ufeffdataLogDir=@/log\nclientPort=1\ndataDir=@/zk\n";
     Path data = Files.createDirectories(dir.resolve("zk/version-2"));
     Files.createFile(data.resolve("snapshot.0"));
@@ -185,7 +188,7 @@ class DataLocationsTest {
     return ZooCfg.load(write(text), Map.of());
   }
 
-  /** In the text, @ stands for the test's directory. */
+  /** Writes a config file, replacing @ with the test's directory. */
   private Path write(String text) throws IOException {
     return Files.writeString(dir.resolve("config"), text.replace("@", dir.toString()));
   }

@@ -5,18 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which settings change while a broker runs. */
+/** Tests which broker keys can be updated dynamically. */
 class DynamicKeysTest {
-  /** Tools are told of each key whether it is read-only, and operators believe them. */
+  /** DescribeConfigs reports whether each key is read-only, and operators rely on that. */
   @Test
-  void whatIsObeyedAndNotToldAsReadOnlyActs() {
+  void everySupportedDynamicKeyTakesEffect() {
     List<String> without =
         ConfigTable.broker().keys().stream()
             .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
             .map(ConfigKey::name)
             .filter(name -> !DynamicKeys.acts(name))
-            .filter(name -> !DynamicKeys.acts("listener.name.x." + name)) // by listener only
-            .filter(name -> !DynamicKeys.acts("listener.name.x.plain." + name)) // and mechanism
+            // per listener only
+            .filter(name -> !DynamicKeys.acts("listener.name.x." + name))
+            // per listener and mechanism
+            .filter(name -> !DynamicKeys.acts("listener.name.x.plain." + name))
             .toList();
 
     assertEquals(List.of(), without);

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which listeners a broker may get while it runs. */
+/** Tests the validation of dynamic listener updates. */
 class DynamicListenersTest {
   private static final Settings FILE =
       Settings.of(
@@ -26,7 +26,7 @@ class DynamicListenersTest {
   private static final String BUILDER = "principal.builder.class";
 
   @Test
-  void listenersComeMoveAndGo() {
+  void addsMovesAndRemovesListeners() {
     Map<String, String> two = Map.of("listeners", "PLAINTEXT://:9092,OUT://:9093");
     assertEquals("[PLAINTEXT://:9092, OUT://:9093]", changed(Map.of(), two));
     Map<String, String> moved = Map.of("listeners", "PLAINTEXT://:9094,OUT://:9093");
@@ -39,25 +39,27 @@ class DynamicListenersTest {
   }
 
   @Test
-  void whatCannotBeIsRefused() {
+  void rejectsInvalidListenerUpdates() {
     refused(Map.of("listeners", "OUT://:9093"), "security.inter.broker.protocol: PLAINTEXT");
     refused(Map.of("listeners", "PLAINTEXT://:9092,NEW://:9093"), "listener.security.protocol.map");
-    refused(Map.of("listeners", "PLAINTEXT://:9092,OUT://:9092"), "each port once");
+    refused(Map.of("listeners", "PLAINTEXT://:9092,OUT://:9092"), "uses a port more than once");
     refused(
         Map.of("advertised.listeners", "PLAINTEXT://a:1,OUT://a:2"), "advertised.listeners: OUT");
     refused(Map.of("listeners", "PLAINTEXT://:9092,SAFE://:9093"), "ssl.keystore.location");
   }
 
   @Test
-  void whoIsConnectedIsNotTakenByAnotherProtocolOrAnotherLogin() {
+  void rejectsProtocolOrSaslChangeOfOpenListener() {
     refused(
         Map.of("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT"),
-        "listener.security.protocol.map: PLAINTEXT:SASL_PLAINTEXT (expected: PLAINTEXT, ");
+        "listener.security.protocol.map: PLAINTEXT:SASL_PLAINTEXT cannot be applied while the"
+            + " listener is open with protocol PLAINTEXT. ");
     refused(
         Map.of(
             "listeners", "PLAINTEXT://:9092,OUT://:9093",
             "listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"),
-        "listener.name.plaintext.sasl.enabled.mechanisms: cannot change along with listeners");
+        "listener.name.plaintext.sasl.enabled.mechanisms: cannot be changed together with the"
+            + " listener addresses");
     changed(Map.of(), Map.of("listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"));
     changed(
         Map.of(),
@@ -68,16 +70,16 @@ class DynamicListenersTest {
             "listener.name.out.sasl.enabled.mechanisms", "PLAIN"));
   }
 
-  /** Somebody has written it past the brokers; it must not keep the next change from being made. */
+  /** An invalid value that was written directly to ZooKeeper must not block the next update. */
   @Test
-  void whatCouldNotBeUsedIsInNobodysWay() {
+  void invalidStoredValueDoesNotBlockUpdate() {
     Map<String, String> wrong = Map.of("listeners", "NOWHERE");
     assertEquals("[PLAINTEXT://:9092]", changed(wrong, Map.of("log.retention.ms", "5")));
   }
 
-  /** Where a password stands may be said in its place, as in the file. */
+  /** A dynamic password can be a config provider reference, as in server.properties. */
   @Test
-  void secretsAreFetchedFromWhereTheyStand(@TempDir Path directory) throws Exception {
+  void resolvesPasswordsFromConfigProviders(@TempDir Path directory) throws Exception {
     Files.writeString(directory.resolve("ks"), "secret");
     Map<String, String> own = new HashMap<>();
     own.put("listeners", "PLAINTEXT://:9092,OUT://:9093");
@@ -94,17 +96,18 @@ class DynamicListenersTest {
 
     Files.delete(directory.resolve("ks"));
     refused(own, "listener.name.out.ssl.keystore.password: ${dir:");
-    assertEquals("[PLAINTEXT://:9092]", changed(own, Map.of())); // it can be taken back
+    // the broken config can be removed
+    assertEquals("[PLAINTEXT://:9092]", changed(own, Map.of()));
   }
 
-  /** Without the class, clients would have other names than the operator believes. */
+  /** Ignoring the class would give clients other principals than the operator expects. */
   @Test
-  void classesWrittenForStockAreRefusedAsInTheFile() {
+  void rejectsCustomPrincipalBuilder() {
     for (String key : List.of(BUILDER, "listener.name.out." + BUILDER)) {
       Map<String, String> foreign = Map.of(key, "org.example.Names");
-      refused(foreign, key + ": org.example.Names (expected: unset");
+      refused(foreign, key + ": org.example.Names is not supported");
       assertThrows(ConfigException.class, () -> DynamicListeners.of(FILE, foreign));
-      // Written past the brokers, it can be taken back.
+      // A value that was written directly to ZooKeeper can be removed.
       assertEquals("[PLAINTEXT://:9092]", changed(foreign, Map.of()));
     }
     changed(
@@ -115,7 +118,7 @@ class DynamicListenersTest {
   }
 
   @Test
-  void stockTakesTheseKeysToo() {
+  void listenerKeysAreDynamicPerBrokerAsInApacheKafka() {
     for (String key :
         List.of(
             "listeners",

@@ -7,11 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class FetchLimitsTest {
   @Test
-  void backfillsGetAQuarterUnlessToldOtherwise() {
+  void backfillPercentDefaultsTo25AndIsValidated() {
     assertEquals(25, FetchLimits.backfillPercent(null));
     assertEquals(100, FetchLimits.backfillPercent("100"));
     assertEquals(
-        "-Dcastellan.backfill.percent: 0 (expected: a number from 1 to 100)",
+        "-Dcastellan.backfill.percent: 0 is not a number from 1 to 100",
         assertThrows(ConfigException.class, () -> FetchLimits.backfillPercent("0")).getMessage());
   }
 }

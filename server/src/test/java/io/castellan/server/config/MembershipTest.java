@@ -19,7 +19,7 @@ class MembershipTest {
       """;
 
   @Test
-  void readsWhatItWrites() {
+  void textRoundTrips() {
     Membership membership = Membership.parse(TEXT);
 
     assertEquals(0x10000000aL, membership.version());
@@ -29,7 +29,7 @@ class MembershipTest {
   }
 
   @Test
-  void writesFilesInTheOrderOfStock() {
+  void fileTextUsesApacheLineOrder() {
     assertEquals(
         """
         server.10=b:2888:3888|c:2888:3888:participant;d:2181
@@ -58,7 +58,7 @@ class MembershipTest {
   }
 
   @Test
-  void comparesServersWhateverTheVersions() {
+  void comparisonIgnoresVersion() {
     Membership membership = Membership.parse(TEXT);
 
     assertTrue(membership.isLike(membership.at(7)));
@@ -67,7 +67,7 @@ class MembershipTest {
   }
 
   @Test
-  void refusesWhatIsNotAboutAnEnsemble() {
+  void rejectsNonMembershipKeysAndInvalidVersion() {
     assertEquals(
         "Unrecognised parameter: dataDir",
         assertThrows(ConfigException.class, () -> Membership.parse("dataDir=/a")).getMessage());
@@ -75,19 +75,19 @@ class MembershipTest {
   }
 
   @Test
-  void refusesWeightsThatCannotBe() {
+  void rejectsOutOfRangeWeights() {
     String servers = "server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1:2\nweight.2=";
 
     for (String weight : new String[] {"-1", "9223372036854775807"}) {
       assertEquals(
-          "weight.2: " + weight + " (expected: 0 to 2147483647)",
+          "weight.2: " + weight + " is out of range. A weight must be from 0 to 2147483647",
           assertThrows(ConfigException.class, () -> Membership.parse(servers + weight))
               .getMessage());
     }
   }
 
   @Test
-  void tellsWhetherAnybodyDecides() {
+  void quorumRequiresVoterWithPositiveWeight() {
     String servers = "server.1=a:1:2\nserver.2=b:1:2:observer\n";
 
     assertTrue(Membership.parse(servers).canDecide());

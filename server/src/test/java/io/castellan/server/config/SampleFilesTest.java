@@ -13,12 +13,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files in {@code config/}, with which operators begin. */
+/** Checks the sample files in {@code config/}, which operators start from. */
 class SampleFilesTest {
   @TempDir Path dataDir;
 
   @Test
-  void ofZooKeeperPurgeWhatNoRestartNeeds() throws IOException {
+  void zooKeeperSamplesEnableAutopurgeAndUseOnlyEffectiveKeys() throws IOException {
     Files.writeString(dataDir.resolve("myid"), "1");
     for (Path file : samples(".cfg")) {
       Map<String, String> entries = PropertiesFile.read(file);
@@ -32,7 +32,7 @@ class SampleFilesTest {
   }
 
   @Test
-  void ofKafkaHoldOnlyWhatCounts() throws IOException {
+  void kafkaSamplesUseOnlyEffectiveKeys() throws IOException {
     for (Path file : samples(".properties")) {
       holdsOnlyWhatCounts(file, BrokerConfig.load(file, List.of()).report());
     }

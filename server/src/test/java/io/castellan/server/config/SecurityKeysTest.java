@@ -14,7 +14,10 @@ import java.util.Properties;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** Security keys are obeyed or refused, and harmless ones do not stop a server. */
+/**
+ * Checks that security keys are either enforced or rejected, and that harmless ones do not prevent
+ * startup.
+ */
 class SecurityKeysTest {
   private static final String AUTHORIZER =
       "authorizer.class.name=kafka.security.authorizer.AclAuthorizer";
@@ -47,7 +50,7 @@ class SecurityKeysTest {
   }
 
   @Test
-  void authorizerKeysOverrideTheBrokersOneByOne() {
+  void authorizerKeysOverrideBrokerKeysIndividually() {
     BrokerConfig config =
         broker(
             AUTHORIZER,
@@ -80,7 +83,7 @@ class SecurityKeysTest {
   }
 
   @Test
-  void theBrokersZooKeeperClientFallsBackToSystemProperties() {
+  void brokerZooKeeperTlsFallsBackToSystemProperties() {
     Properties system = new Properties();
     system.putAll(
         entries(
@@ -104,7 +107,7 @@ class SecurityKeysTest {
   }
 
   @Test
-  void signedTokenSettingsAreRefusedWhereUnsignedTokensWouldBeAccepted() {
+  void rejectsSignedTokenKeysWhenOAuthBearerIsEnabled() {
     for (String prefix :
         List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
       for (String key :
@@ -121,7 +124,7 @@ class SecurityKeysTest {
   }
 
   @Test
-  void pluginsAreRefusedButDefaultClassesAreNot() {
+  void rejectsCustomPluginsButAcceptsDefaultClasses() {
     String handler = "listener.name.sasl_ssl.plain.sasl.server.callback.handler.class=";
     assertRefused("handler.class", () -> broker("sasl.enabled.mechanisms=PLAIN", handler + "a.B"));
     assertRefused("security.providers", () -> broker("security.providers=a.B"));
@@ -146,7 +149,7 @@ class SecurityKeysTest {
   }
 
   @Test
-  void metricsMeantForHttpsAreNotServedInPlainText() {
+  void rejectsMetricsHttpsPortWithoutHttpPort() {
     String provider =
         "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
     assertRefused("metricsProvider.httpsPort", () -> zoo(provider, "metricsProvider.httpsPort=7"));

@@ -11,7 +11,7 @@ class SocketLimitsTest {
   private static final Map<String, String> LEAST = Map.of("zookeeper.connect", "localhost:2181");
 
   @Test
-  void leavesTheSizeOfSocketBuffersToTheSystemUnlessOneIsGiven() {
+  void socketBufferSizeDefaultsToOsValue() {
     Map<String, String> entries = new TreeMap<>(LEAST);
     assertEquals(-1, BrokerConfig.of(entries).sockets().sendBufferBytes());
 
@@ -21,7 +21,7 @@ class SocketLimitsTest {
   }
 
   @Test
-  void leavesTheBacklogToTheSystemUnlessOneIsGiven() {
+  void listenBacklogDefaultsToOsValue() {
     Map<String, String> entries = new TreeMap<>(LEAST);
     assertEquals(-1, BrokerConfig.of(entries).sockets().backlog());
 
@@ -31,12 +31,12 @@ class SocketLimitsTest {
   }
 
   @Test
-  void hasAnEventLoopForEachCoreButOneUnlessToldOtherwise() {
+  void eventLoopCountDefaultsToCoresMinusOne() {
     assertEquals(1, SocketLimits.eventLoops(null, 1));
     assertEquals(15, SocketLimits.eventLoops(null, 16));
     assertEquals(3, SocketLimits.eventLoops("3", 16));
     assertEquals(
-        "-Dcastellan.network.threads: 0 (expected: a number from 1 to 999)",
+        "-Dcastellan.network.threads: 0 is not a number from 1 to 999",
         assertThrows(ConfigException.class, () -> SocketLimits.eventLoops("0", 16)).getMessage());
   }
 }

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What ZooKeeper keeps in clear text, and what not. */
+/** Tests which dynamic config values are encrypted in ZooKeeper. */
 class StoredPasswordsTest {
   @Test
-  void aLoginIsEncryptedAlsoWithoutTheNameOfItsListener() {
+  void encryptsPasswordKeysWithOrWithoutListenerPrefix() {
     Map<String, String> secret = Map.of("password.encoder.secret", "s");
     StoredPasswords passwords = StoredPasswords.of(Settings.of(ConfigTable.broker(), secret));
     StoredPasswords none = StoredPasswords.of(Settings.of(ConfigTable.broker(), Map.of()));

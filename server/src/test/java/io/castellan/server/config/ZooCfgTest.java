@@ -37,7 +37,7 @@ class ZooCfgTest {
           "zookeeper.multiAddress.reachabilityCheckTimeoutMs",
           "zookeeper.electionPortBindRetry");
 
-  /** What keys need that say more about something. */
+  /** Entries that enable the features which other keys configure. */
   private static final Map<String, String> SASL =
       Map.ofEntries(
           Map.entry(
@@ -51,7 +51,7 @@ class ZooCfgTest {
           Map.entry("quorum.auth.enableSasl", "true"),
           Map.entry("quorum.auth.learnerRequireSasl", "true"));
 
-  /** Keys that have one value that works with those, if any. */
+  /** Keys that have at most one valid value in combination with those entries. */
   private static final Set<String> REFUSED_OTHERWISE =
       Set.of(
           "quorum.auth.enableSasl",
@@ -60,7 +60,7 @@ class ZooCfgTest {
           "zookeeper.ssl.quorum.context.supplier.class");
 
   @Test
-  void readsTheSampleFileOfStock(@TempDir Path dir) throws Exception {
+  void readsApacheSampleFile(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("zoo.cfg");
     Files.writeString(
         file,
@@ -86,7 +86,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void obeysEveryKeyThatItSaysItObeysAndNoOther() {
+  void onlyKeysMarkedObeyedChangeTheConfig() {
     ZooCfg before = with(SASL);
     List<String> wrong = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -119,7 +119,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void obeysAsAMemberOfAnEnsembleWhatOnlyAMemberCan(@TempDir Path dir) throws Exception {
+  void ensembleKeysChangeTheEnsembleConfig(@TempDir Path dir) throws Exception {
     Files.writeString(dir.resolve("myid"), "2\n");
     Map<String, String> member =
         Map.of(
@@ -134,11 +134,11 @@ class ZooCfgTest {
     assertEquals(2, before.own().id());
     for (String name : OF_MEMBERS) {
       if (name.equals("dynamicConfigFile") || name.equals("standaloneEnabled")) {
-        continue; // which have tests of their own
+        continue; // covered by separate tests
       }
       assertEquals(KeyEffect.OBEYED, ConfigTable.zoo().get(name).effect(), name);
       Map<String, String> lines = new TreeMap<>(member);
-      // Less than 500 counts as 500.
+      // A commitLogCount below 500 is raised to 500.
       lines.put(
           name.replaceFirst("^zookeeper\\.", ""),
           name.endsWith("commitLogCount") ? "900" : another(ConfigTable.zoo().get(name)));
@@ -151,7 +151,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void isAMemberOfAnEnsembleOfOneIfItIsTold(@TempDir Path dir) throws Exception {
+  void singleServerFormsEnsembleWhenStandaloneIsDisabled(@TempDir Path dir) throws Exception {
     Files.writeString(dir.resolve("myid"), "1");
     Map<String, String> lines = new TreeMap<>();
     lines.putAll(Map.of("dataDir", dir.toString(), "clientPort", "2181", "initLimit", "10"));
@@ -164,29 +164,37 @@ class ZooCfgTest {
   }
 
   @Test
-  void saysWhatIsWrongWithAnEnsemble(@TempDir Path dir) throws Exception {
+  void reportsInvalidEnsembleConfigs(@TempDir Path dir) throws Exception {
     Map<String, String> lines = new TreeMap<>();
     lines.putAll(Map.of("dataDir", dir.toString(), "clientPort", "2181"));
     lines.putAll(Map.of("server.1", "a:1:2", "server.2", "b:1:2", "server.3", "c:1:2"));
     Path myid = dir.resolve("myid");
     assertEquals(
-        myid + ": cannot be read (expected: this server's number, one of [1, 2, 3])",
+        myid + " is missing or unreadable. It must contain this server's id, one of [1, 2, 3]",
         refusalOf(lines));
     Files.writeString(myid, "4");
-    assertEquals(myid + ": \"4\" (expected: one of [1, 2, 3], the server lines)", refusalOf(lines));
+    assertEquals(
+        myid + ": \"4\" is not the id of any server line. The file must contain one of [1, 2, 3]",
+        refusalOf(lines));
     Files.writeString(myid, "3");
-    assertTrue(refusalOf(lines).startsWith("initLimit: not set (expected: "), refusalOf(lines));
+    assertTrue(
+        refusalOf(lines).startsWith("initLimit is not set, but an ensemble requires it"),
+        refusalOf(lines));
     lines.put("server.03", "d:1:2");
-    assertEquals("server.3: more than one line", refusalOf(lines));
+    assertEquals("server.3 is defined more than once. Remove the duplicate line", refusalOf(lines));
     lines.remove("server.03");
     lines.putAll(Map.of("initLimit", "10", "syncLimit", "5", "group.1", "1:2"));
-    assertEquals("group lines: servers [3] are in no group", refusalOf(lines));
+    assertEquals(
+        "Servers [3] are not in any group. With group or weight lines, every voting server must be"
+            + " listed in a group line",
+        refusalOf(lines));
     lines.put("group.2", "3:7");
     assertTrue(refusalOf(lines).startsWith("group.2: server 7"), refusalOf(lines));
     lines.putAll(Map.of("group.2", "3", "weight.3", "-2"));
-    assertEquals("weight.3: -2 (expected: 0 to 2147483647)", refusalOf(lines));
+    assertEquals(
+        "weight.3: -2 is out of range. A weight must be from 0 to 2147483647", refusalOf(lines));
     lines.putAll(Map.of("weight.1", "0", "weight.2", "0", "weight.3", "0"));
-    assertTrue(refusalOf(lines).startsWith("weight lines: 0 for all who vote"), refusalOf(lines));
+    assertTrue(refusalOf(lines).startsWith("All voting servers have weight 0"), refusalOf(lines));
     lines.keySet().removeAll(Set.of("weight.1", "weight.2"));
     lines.put("weight.3", "2");
     ZooEnsemble ensemble = Objects.requireNonNull(ZooCfg.of(lines, Map.of()).ensemble());
@@ -200,7 +208,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void takesSystemPropertiesWithTheFileAboveThem() {
+  void fileOverridesSystemProperties() {
     assertEquals(500, with(Map.of(), "zookeeper.snapCount", "500").disk().snapCount());
     assertEquals(
         900, with(Map.of("snapCount", "900"), "zookeeper.snapCount", "500").disk().snapCount());
@@ -209,47 +217,52 @@ class ZooCfgTest {
   }
 
   @Test
-  void saysThatAPropertyWithoutPrefixHasNoEffectInTheFile() {
+  void reportsThatUnprefixedPropertyHasNoEffectInFile() {
     ZooCfg cfg = with(Map.of("jute.maxbuffer", "99"));
 
     assertEquals(1_048_575, cfg.limits().maxRequestBytes());
     assertEquals(
         List.of(
-            "jute.maxbuffer has no effect in zoo.cfg, in stock as here: give it as"
-                + " -Djute.maxbuffer"),
+            "jute.maxbuffer has no effect in zoo.cfg, as in Apache ZooKeeper. Set it as the system"
+                + " property -Djute.maxbuffer"),
         cfg.report().unknown());
   }
 
   @Test
-  void findsTheKeyThatWasMeant() {
+  void suggestsKeyForMisspelling() {
     assertEquals(
-        List.of("unknown key clinetPort, perhaps clientPort is meant"),
+        List.of("unknown key clinetPort, did you mean clientPort?"),
         with(Map.of("clinetPort", "1")).report().unknown());
     assertEquals(
-        List.of("unknown key globalOutstandingLimits, perhaps globalOutstandingLimit is meant"),
+        List.of("unknown key globalOutstandingLimits, did you mean globalOutstandingLimit?"),
         with(Map.of("globalOutstandingLimits", "1")).report().unknown());
     assertEquals(
-        List.of(
-            "unknown system property -Dzookeeper.snapCuont, perhaps zookeeper.snapCount is meant"),
+        List.of("unknown system property -Dzookeeper.snapCuont, did you mean zookeeper.snapCount?"),
         with(Map.of(), "zookeeper.snapCuont", "1").report().unknown());
   }
 
   @Test
-  void refusesWhatCannotWork() {
-    assertEquals("dataDir: not set (expected: a directory)", refusal(Map.of("clientPort", "1")));
-    assertEquals("clientPort: not set (expected: a port)", refusal(Map.of("dataDir", "/a")));
+  void rejectsInvalidConfigs() {
+    assertEquals(
+        "dataDir is not set. Set it to the directory for ZooKeeper's data",
+        refusal(Map.of("clientPort", "1")));
+    assertEquals(
+        "clientPort is not set. Add a line such as clientPort=2181",
+        refusal(Map.of("dataDir", "/a")));
     assertTrue(refusal(more("clientPort", "70000")).contains("Value must be no more than 65535"));
     assertTrue(
         refusal(more("minSessionTimeout", "99999999"))
-            .startsWith("minSessionTimeout: 99999999 (expected: <="));
+            .startsWith("minSessionTimeout: 99999999 is too large. It must be at most"));
     assertTrue(
         refusal(more("tickTime", "two"))
             .startsWith("Invalid value two for configuration tickTime"));
-    assertTrue(refusal(more("server.1", "a")).startsWith("server.1: a (expected: host:port:port"));
+    assertTrue(
+        refusal(more("server.1", "a"))
+            .startsWith("server.1: a is not in the format host:port:port"));
   }
 
   @Test
-  void runsOneServerLineAsStandalone() {
+  void singleServerLineRunsStandalone() {
     ZooCfg cfg = with(Map.of("server.5", "zk5:2888:3888:participant;2181"));
 
     ServerLine line = cfg.servers().get(0);
@@ -259,7 +272,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void readsServerLinesOfEveryForm() {
+  void parsesIpv6AndMultiAddressServerLines() {
     assertEquals(
         new ServerLine(
             1,
@@ -273,14 +286,14 @@ class ZooCfgTest {
   }
 
   @Test
-  void takesTheClientPortFromTheServerLine() {
+  void readsClientPortFromServerLine() {
     ZooCfg cfg = ZooCfg.of(Map.of("dataDir", "/a", "server.1", "a:1:2;10.0.0.1:2190"), Map.of());
 
     assertEquals(new ZooListener("10.0.0.1", 2190, -1, false), cfg.listener());
   }
 
   @Test
-  void readsTheDynamicFile(@TempDir Path dir) throws Exception {
+  void readsDynamicConfigFile(@TempDir Path dir) throws Exception {
     Path dynamic = dir.resolve("zoo.cfg.dynamic");
     Files.writeString(dynamic, "server.1=a:1:2;2181\nserver.2=b:1:2;2181\n");
     Path file = dir.resolve("zoo.cfg");
@@ -290,11 +303,12 @@ class ZooCfgTest {
         String.valueOf(
             assertThrows(ConfigException.class, () -> ZooCfg.load(file, Map.of())).getMessage());
 
-    assertTrue(text.contains("/a/myid: cannot be read (expected: this server's number"), text);
+    assertTrue(
+        text.contains("/a/myid is missing or unreadable. It must contain this server's id"), text);
   }
 
   @Test
-  void answersTheWordsThatOldReleasesAnswerWithoutBeingTold() {
+  void defaultFourLetterWordWhitelistFollowsImitatedRelease() {
     FourLetterWhitelist old = with(Map.of("castellan.4lw.texts", "3.4")).fourLetterWords();
     assertTrue(old.allows("stat"));
     assertFalse(old.allows("wchp"));
@@ -305,20 +319,20 @@ class ZooCfgTest {
     assertFalse(with(Map.of("castellan.4lw.texts", "3.5")).fourLetterWords().allows("stat"));
     assertTrue(with(Map.of(), "readonlymode.enabled", "true").fourLetterWords().allows("isro"));
     assertEquals(
-        "zookeeper.castellan.4lw.texts: 3.7 (expected: one of 3.4, 3.5, 3.9)",
+        "zookeeper.castellan.4lw.texts: 3.7 is not a supported release. Use one of 3.4, 3.5, 3.9",
         refusal(more("castellan.4lw.texts", "3.7")));
   }
 
   @Test
-  void refusesAnAuditLogThatWouldGoElsewhere() {
+  void rejectsCustomAuditLogger() {
     assertTrue(
         refusal(more("audit.enable", "true", "audit.impl.class", "org.example.Audit"))
-            .startsWith("zookeeper.audit.impl.class: org.example.Audit (expected: unset, or"));
+            .startsWith("zookeeper.audit.impl.class: org.example.Audit is not supported"));
     assertTrue(with(Map.of("audit.enable", "true")).audit().enabled());
   }
 
   @Test
-  void neverPrintsTheSuperDigest() {
+  void toStringOmitsSuperDigest() {
     ZooCfg cfg =
         with(Map.of(), "zookeeper.DigestAuthenticationProvider.superDigest", "super:hunter2");
 
@@ -327,7 +341,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void neverPrintsTheSuperPassword() {
+  void toStringOmitsSuperPassword() {
     ZooCfg cfg = with(Map.of("SASLAuthenticationProvider.superPassword", "hunter2"));
 
     assertEquals("hunter2", cfg.auth().sasl().superPassword());
@@ -335,7 +349,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void knowsTheProvidersOfStockAndRefusesOthers() {
+  void acceptsBuiltInAuthProvidersAndRejectsCustomOnes() {
     ZooCfg cfg = with(SASL, "zookeeper.superUser", "a", "zookeeper.superUser.2", "b");
     assertTrue(cfg.auth().sasl().schemeServed());
     assertEquals(Set.of("a", "b"), cfg.auth().superUsers());
@@ -350,13 +364,14 @@ class ZooCfgTest {
 
     assertTrue(
         refusal(more("authProvider.1", "org.example.Own"))
-            .startsWith("zookeeper.authProvider.1: org.example.Own (expected: a provider of"));
+            .startsWith("zookeeper.authProvider.1: org.example.Own is not supported"));
   }
 
   @Test
-  void refusesToLockEverybodyOut() {
+  void rejectsRequiredAuthSchemeThatIsNotEnabled() {
     assertEquals(
-        "zookeeper.enforce.auth.enabled: true without zookeeper.enforce.auth.schemes",
+        "zookeeper.enforce.auth.enabled is true, but no scheme is listed. Set"
+            + " zookeeper.enforce.auth.schemes",
         refusal(more("enforce.auth.enabled", "true")));
     assertTrue(
         refusal(more("sessionRequireClientSASLAuth", "true"))
@@ -372,11 +387,12 @@ class ZooCfgTest {
   }
 
   @Test
-  void refusesAHashThatDoesNotExist() {
+  void rejectsUnknownDigestAlgorithm() {
     assertTrue(
         refusal(more("DigestAuthenticationProvider.digestAlg", "SHA0"))
             .startsWith(
-                "zookeeper.DigestAuthenticationProvider.digestAlg: SHA0 (expected: a hash"));
+                "zookeeper.DigestAuthenticationProvider.digestAlg: SHA0 is not a digest"
+                    + " algorithm"));
   }
 
   private static String another(ConfigKey key) {
@@ -394,7 +410,8 @@ class ZooCfgTest {
       case "maxSessionTimeout" -> "70000";
       case "zookeeper.ssl.clientAuth", "zookeeper.ssl.quorum.clientAuth" -> "want";
       case "zookeeper.ssl.protocol", "zookeeper.ssl.quorum.protocol" -> "TLSv1.3";
-      case "zookeeper.admin.enableServer" -> "true"; // and nothing opens what nobody mentions
+      // the AdminServer is off unless one of its keys is set
+      case "zookeeper.admin.enableServer" -> "true";
       case "metricsProvider.className" ->
           "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
       default ->
