@@ -6,28 +6,30 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shares one event loop between readers that keep up with their logs and backfills, which read them
- * from the disk. Owned by that loop.
+ * Shares one event loop between tail readers, which are caught up with the log, and backfills,
+ * which read old data from disk. Owned by that event loop.
  *
- * <p>To send a MiB takes as long as to answer ten of the former, and a backfill always wants more.
- * So while anybody on the loop keeps up, backfills send their answers in parts, between which the
- * loop looks at its sockets (at the latest after half a millisecond), and all of them together get
- * a share of the loop's time: a token bucket whose tokens are nanoseconds. Time rather than bytes,
- * since what a byte costs depends on the machine and on TLS.
+ * <p>Sending 1 MiB takes as long as serving about ten tail reads, and a backfill always has more to
+ * send. While the loop has a tail reader, backfills therefore send their responses in chunks, and
+ * the loop polls its sockets at least every half millisecond. All backfills together get a fixed
+ * share of the loop's time, enforced by a token bucket of nanoseconds. It meters time rather than
+ * bytes because the cost of a byte depends on the machine and on TLS.
  */
 public final class BackfillTurns implements Executor {
-  /** Runs tasks on the loop. */
+  /** Schedules tasks on the event loop. */
   public interface Timer {
-    /** Runs it after so long, and at the soonest when the loop has seen to its other tasks. */
+    /**
+     * Runs the task after the delay, and never before the tasks already queued on the event loop.
+     */
     void after(long delayNanos, Runnable task);
   }
 
-  /** For how long after its last records a reader still counts as being there. */
+  /** How long a tail reader counts as active after it last received records. */
   static final long REGARD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The longest turn, for a loop that comes late to it; and the most that is owed, for a part that
-   * took long only because the thread was held up.
+   * Caps both the credit, so that a late run stays short, and the debt, so that a chunk is not
+   * charged for a thread pause.
    */
   static final long MOST_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -41,7 +43,9 @@ public final class BackfillTurns implements Executor {
   private boolean turnComes;
 
   /**
-   * @param percent of the loop's time, 1 to 100; with 100 nobody takes turns
+   * Creates a scheduler for one event loop.
+   *
+   * @param percent the share of the loop's time for backfills, 1 to 100; 100 disables throttling
    */
   public BackfillTurns(Timer timer, Clock clock, int percent) {
     this.timer = timer;
@@ -51,23 +55,27 @@ public final class BackfillTurns implements Executor {
     this.keptUpNanos = earnedUntilNanos - REGARD_NANOS;
   }
 
-  /** Somebody has been sent records that had just been written. */
+  /** Records that a tail reader was sent recently appended records. */
   public void onKeptUp() {
     keptUpNanos = clock.nanoTime();
   }
 
-  /** Whether there is anybody to make room for: else a backfill may send all that it has. */
+  /**
+   * Returns true if a tail reader is active on this loop. Otherwise a backfill may send its whole
+   * response at once.
+   */
   public boolean areTaken() {
     return percent < 100 && clock.nanoTime() - keptUpNanos < REGARD_NANOS;
   }
 
-  /** Has a part sent when its turn has come, after those that wait already. */
+  /** Queues a task that sends one chunk. Tasks run in FIFO order as credit becomes available. */
   @Override
   public void execute(Runnable part) {
     parts.add(part);
     if (!turnComes) {
       earn();
-      creditNanos = Math.min(creditNanos, 0); // nothing is saved up while nobody waits
+      // credit does not accumulate while the queue is empty
+      creditNanos = Math.min(creditNanos, 0);
       awaitTurn();
     }
   }

@@ -16,51 +16,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A slice of a log as a consumer of an older format gets it: converted while it is sent, some
- * batches at a time, by an executor that may wait for disks.
+ * A log slice that is down-converted to an older message format while it is sent, a few batches at
+ * a time, on an executor that may block on disk.
  *
- * <p>Where the slice is small enough its first part is the whole, of known size, and nothing is
- * streamed. Otherwise the answer's size is told first: that of the slice, or of what was converted
- * of it already. Converted batches that would exceed it are left for the next request, and what is
- * missing at the end is filled with an entry that says it is longer than the rest.
+ * <p>A small slice is converted as a single chunk of known size and is not streamed. Otherwise the
+ * response declares its size up front: the slice's size or the first chunk's size, whichever is
+ * larger. Converted batches that would exceed that size are left for the next request, and any
+ * shortfall is padded with an entry whose length field exceeds the remaining bytes.
  *
- * <p>Any number of them may wait for clients that do not read. So nothing that was read or expanded
- * is kept from part to part, and the first part only while there is room: else it is made again
- * when its turn comes.
+ * <p>Any number of these may be queued for clients that do not read. No read or decompression
+ * buffer is therefore kept between chunks, and the first chunk is kept only within a process-wide
+ * budget; otherwise it is converted again when it is sent.
  *
- * <p>One part at a time is made, by one thread; parts are handed over from thread to thread.
+ * <p>Chunks are produced one at a time, though not always by the same thread.
  */
 public final class ConvertedSlice implements RecordsPayload, RecordsStream {
   private static final Logger log = LoggerFactory.getLogger(ConvertedSlice.class);
 
-  /** About how much is converted at a time. */
+  /** Approximate number of bytes converted at a time. */
   static final int PART_BYTES = 32 * 1024;
 
-  /** How many more bytes of first parts may wait; one count for the process, like its memory. */
+  /** Remaining memory budget for buffered first chunks, shared by the whole process. */
   private static final AtomicLong roomBytes = new AtomicLong(16 << 20);
 
   private static final long NO_OFFSET = -1;
   private static final int SMALLEST_CLAIM = 61;
 
   /**
-   * What is wanted.
+   * Parameters of a down-conversion.
    *
-   * @param magic the newest format that the consumer knows, 0 or 1
-   * @param fetchOffset the offset it asked for
-   * @param maxBytes how much it wants at most
-   * @param hardLimit whether that holds for the first message too, which is then cut (Fetch before
-   *     version 3)
-   * @param maxRecordBytes the largest record, expanded, that is held in memory
+   * @param magic the newest message format that the consumer supports, 0 or 1
+   * @param fetchOffset the requested offset
+   * @param maxBytes the maximum response size for the partition
+   * @param hardLimit whether {@code maxBytes} also truncates the first message (Fetch before v3)
+   * @param maxRecordBytes the largest decompressed record to hold in memory
    */
   public record Terms(
       int magic, long fetchOffset, int maxBytes, boolean hardLimit, int maxRecordBytes) {}
 
   /**
-   * What came of a slice.
+   * The result of starting a down-conversion.
    *
-   * @param error {@code NONE}, or why not even its first batch can be given
-   * @param records the records, null if there is an error or nothing for such a consumer
-   * @param nextOffset the offset after what was looked at
+   * @param error {@code NONE}, or the reason that the first batch cannot be converted
+   * @param records the converted records; null on error or if the slice has nothing for this
+   *     consumer
+   * @param nextOffset the offset after the last batch examined
    */
   public record Begun(ErrorCode error, @Nullable ConvertedSlice records, long nextOffset) {}
 
@@ -84,10 +84,10 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
   }
 
   /**
-   * Converts the beginning of a slice. May wait for a disk.
+   * Converts the first chunk of a slice. May block on disk.
    *
-   * @param slice becomes the result's, or is released
-   * @param executor where the rest is converted
+   * @param slice the slice to convert; the result takes ownership of it, or it is released
+   * @param executor the executor that converts the remaining chunks
    */
   public static Begun begin(LogSlice slice, Terms terms, Executor executor) {
     ConvertedSlice converted = new ConvertedSlice(slice, terms, executor);
@@ -132,20 +132,20 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
     return ErrorCode.NONE;
   }
 
-  /** If not, the first part is all, and its size is the answer's. */
+  /** Returns true if another entry follows. Otherwise the first chunk is the whole response. */
   private static boolean hasMore(SliceEntries entries) {
     try {
       return entries.next();
     } catch (InvalidRecordException damaged) {
-      return false; // said when somebody asks for it
+      return false; // reported when a client fetches the corrupt batch itself
     }
   }
 
   /**
-   * Converts entries into a buffer: until it has a part, as long as it stays below a limit. The
-   * first entry is taken whatever its size.
+   * Converts entries into a buffer until it holds a full chunk or the next entry would exceed
+   * {@code limit}. The first entry is always included, whatever its size.
    *
-   * @return why it ended early, {@code NONE} if it did not
+   * @return the error that stopped the conversion, or {@code NONE}
    */
   private ErrorCode convert(SliceEntries entries, ByteBuf into, int limit) {
     try (DownConverter converter =
@@ -171,8 +171,8 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
       }
       return ErrorCode.NONE;
     } catch (InvalidRecordException e) {
-      // Where a batch is damaged the answer ends before it; who asks for it is told.
-      log.warn("not converted file={} reason={}", slice, e.getMessage());
+      // The response ends before a corrupt batch. A fetch that starts at that batch gets the error.
+      log.warn("Failed to down-convert a corrupt batch file={} reason={}", slice, e.getMessage());
       ended = true;
       return ErrorCode.CORRUPT_MESSAGE;
     }
@@ -187,7 +187,7 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
   public Object transfer(int frameBytes) {
     ByteBuf first = waiting;
     if (first == null || first.readableBytes() < size || size > PART_BYTES) {
-      return this; // a large part stays counted until its turn
+      return this; // a large chunk counts against the budget until it is sent
     }
     stopWaiting();
     release();
@@ -208,7 +208,7 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
           try {
             part = make();
           } catch (RuntimeException | OutOfMemoryError broken) {
-            log.error("conversion failed, connection closed file={}", slice, broken);
+            log.error("Down-conversion failed, closing the connection file={}", slice, broken);
           }
           onPart.accept(part);
         });
@@ -221,7 +221,8 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
     try {
       if (!ended) {
         convert(new SliceEntries(slice, position), part, left);
-        part.writerIndex(Math.min(part.writerIndex(), left)); // a first message may be cut
+        // the first message may be truncated
+        part.writerIndex(Math.min(part.writerIndex(), left));
       }
       if (!part.isReadable()) {
         fill(part, left);
@@ -236,7 +237,7 @@ public final class ConvertedSlice implements RecordsPayload, RecordsStream {
     return part;
   }
 
-  /** An entry that cannot be read to its end, as stock sends it. */
+  /** Pads the response with a partial entry, as Apache Kafka does. */
   private void fill(ByteBuf part, int left) {
     if (!filling) {
       filling = true;

@@ -7,17 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which partitions one Fetch is about, and what its session makes of the answer. Belongs to the
- * request.
+ * The partitions that one Fetch request reads, and its link to the fetch session that filters the
+ * response. Owned by the request.
  */
 public final class FetchScope {
 
   /**
-   * What becomes of the answer.
+   * The session's part of a Fetch response.
    *
-   * @param error {@code NONE}, or why nothing is answered but this
-   * @param sessionId the session that goes on, or 0
-   * @param included which partitions the client is told of, by their index
+   * @param error {@code NONE}, or a top-level error that replaces all partition data
+   * @param sessionId the id of the session, or 0 if there is none
+   * @param included the indexes of the partitions to include in the response
    */
   public record Outcome(ErrorCode error, int sessionId, BitSet included) {}
 
@@ -40,34 +40,35 @@ public final class FetchScope {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    this.follower = FetchSessions.isFollower(request); // a waiting fetch must not keep the request
+    // a delayed fetch must not retain the request
+    this.follower = FetchSessions.isFollower(request);
 
     this.byId = byId;
     this.targets = targets;
     this.epoch = epoch;
   }
 
-  /** {@code NONE}, or what is wrong with the session that the request names. */
+  /** Returns the fetch session error, or {@code NONE}. */
   public ErrorCode error() {
     return error;
   }
 
-  /** The session that goes on whatever is answered, or 0. */
+  /** Returns the id of the existing session that this request continues, or 0. */
   public int sessionId() {
     return session == null ? FetchSessions.NO_SESSION : session.id();
   }
 
-  /** Whether it is about no partition at all. */
+  /** Returns true if the request has neither a session nor partitions. */
   public boolean isEmpty() {
     return session == null && targets.isEmpty();
   }
 
   /**
-   * Leaves partitions out that have nothing for the client, until {@link FetchTarget#wake}, or
-   * until some seconds have passed: of this request and of those after it.
+   * Parks caught-up partitions, so that this and later requests skip them until {@link
+   * FetchTarget#wake} is called or the park timeout expires.
    *
-   * @return false if they are to be looked at as before: there is no session, or it goes on without
-   *     this request
+   * @return false if nothing was parked, because there is no session or a newer request has taken
+   *     it over
    */
   public boolean rest(List<FetchTarget> settled) {
     FetchSession claimed = claim();
@@ -79,14 +80,14 @@ public final class FetchScope {
     return true;
   }
 
-  /** Has somebody called, once, when there is news of a partition that rests. */
+  /** Registers a one-shot listener that runs when a parked partition has new records. */
   public void listen(Runnable whenWoken) {
     if (session != null) {
       session.news().listen(whenWoken);
     }
   }
 
-  /** Takes in again what has been woken since. */
+  /** Reloads the partition list to include partitions that have been woken. */
   public void refresh() {
     FetchSession claimed = claim();
     if (claimed != null) {
@@ -95,7 +96,10 @@ public final class FetchScope {
     }
   }
 
-  /** The session, to be let go of soon; null if there is none, or it goes on without this. */
+  /**
+   * Claims the session, which the caller must release promptly. Returns null if there is no session
+   * or another request has taken it over.
+   */
   private @Nullable FetchSession claim() {
     if (session == null || !session.claim()) {
       return null;
@@ -107,15 +111,15 @@ public final class FetchScope {
     return session;
   }
 
-  /** The partitions to read, in the order in which they get their turn. */
+  /** Returns the partitions to read, in read order. */
   public List<FetchTarget> targets() {
     return targets;
   }
 
   /**
-   * Ends the request: a session is opened, or goes on.
+   * Completes the request, creating or updating its session.
    *
-   * @param answers one for each of the targets
+   * @param responses one response per partition, in read order
    */
   public Outcome finish(List<Fetch.Response.PartitionData> answers) {
     BitSet included = new BitSet(answers.size());

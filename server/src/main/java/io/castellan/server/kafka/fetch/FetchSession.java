@@ -10,20 +10,20 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The partitions that one client goes on fetching, so that it need not name them each time
- * (KIP-227). Whoever reads or changes it must have claimed it; what other threads look at for
- * eviction is volatile.
+ * An incremental fetch session: the partitions that one client keeps fetching without listing them
+ * in every request (KIP-227). A thread must claim the session before reading or changing it; the
+ * fields that other threads read for eviction are volatile.
  *
- * <p>Partitions that have nothing new for a follower rest: they are not looked at until they are
- * woken, so that a fetch costs as much as has changed. Now and then all are looked at.
+ * <p>Partitions with nothing new for a follower are parked and skipped until they are woken, so the
+ * cost of a fetch is proportional to what changed. All partitions are woken periodically.
  */
 final class FetchSession {
-  /** The number of a session's first incremental request. */
+  /** The epoch of a session's first incremental request. */
   static final int FIRST_EPOCH = 1;
 
-  /** A partition's name within a session. */
+  /** Identifies a partition within a session. */
   record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
-    /** Keeps a hash table fast when a client chooses topics whose hash codes collide. */
+    /** Keeps hash map lookups fast when a client picks topic names with colliding hash codes. */
     @Override
     public int compareTo(Key other) {
       int order = Integer.compare(partition, other.partition);
@@ -39,7 +39,7 @@ final class FetchSession {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private final Map<Key, FetchTarget> targets = new HashMap<>();
 
-  /** Those that are looked at, in the order in which they get their turn. */
+  /** The partitions that are not parked, in read order. */
   private final LinkedHashSet<FetchTarget> awake = new LinkedHashSet<>();
 
   private final TargetNews news = new TargetNews();
@@ -72,7 +72,9 @@ final class FetchSession {
     return follower;
   }
 
-  /** Whether its requests name topics by id: that may not change within a session. */
+  /**
+   * Returns true if the session's requests use topic ids, which must not change within a session.
+   */
   boolean byId() {
     return byId;
   }
@@ -85,12 +87,12 @@ final class FetchSession {
     return usedMs;
   }
 
-  /** How many partitions it has. */
+  /** Returns the number of partitions in the session. */
   int size() {
     return size;
   }
 
-  /** Takes the session for a moment; false if somebody else has it. */
+  /** Tries to take exclusive access to the session. Returns false if another thread holds it. */
   boolean claim() {
     return claimed.compareAndSet(false, true);
   }
@@ -99,7 +101,7 @@ final class FetchSession {
     claimed.set(false);
   }
 
-  /** The number that the next request must have. */
+  /** Returns the session epoch that the next request must carry. */
   int epoch() {
     return epoch;
   }
@@ -114,7 +116,7 @@ final class FetchSession {
     return epoch == Integer.MAX_VALUE ? FIRST_EPOCH : epoch + 1;
   }
 
-  /** Takes over what a request adds, changes and forgets. */
+  /** Applies the added, updated and forgotten partitions of an incremental fetch request. */
   void update(Fetch.Request request) {
     for (Fetch.Request.Topic topic : request.topics()) {
       for (Fetch.Request.Partition wanted : topic.partitions()) {
@@ -147,7 +149,9 @@ final class FetchSession {
     awake.add(target);
   }
 
-  /** Wakes all, if it was long ago that all were looked at. */
+  /**
+   * Wakes all parked partitions if {@code intervalMs} has passed since they were last all woken.
+   */
   void wakeAll(long nowMs, long afterMs) {
     if (nowMs - allSeenMs >= afterMs) {
       allSeenMs = nowMs;
@@ -155,7 +159,7 @@ final class FetchSession {
     }
   }
 
-  /** The partitions that do not rest, in the order in which they get their turn. */
+  /** Returns the partitions that are not parked, in read order. */
   List<FetchTarget> targets() {
     news.take(
         woken -> {
@@ -166,7 +170,7 @@ final class FetchSession {
     return new ArrayList<>(awake);
   }
 
-  /** They are not looked at until they are woken. */
+  /** Parks the partitions, so that fetches skip them until they are woken. */
   void rest(List<FetchTarget> settled) {
     settled.forEach(awake::remove);
   }
@@ -176,8 +180,8 @@ final class FetchSession {
   }
 
   /**
-   * Moves a partition to the end of the order: it was given records, so that others come first the
-   * next time.
+   * Moves a partition that returned records to the end of the read order, so that other partitions
+   * are not starved.
    */
   void toTheEnd(FetchTarget target) {
     if (awake.remove(target)) {

@@ -13,39 +13,38 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetch sessions of a broker (KIP-227), as many as {@code
- * max.incremental.fetch.session.cache.slots}. Any thread.
+ * The broker's fetch sessions (KIP-227), limited to {@code
+ * max.incremental.fetch.session.cache.slots}. Thread-safe.
  *
- * <p>When all slots are taken, the session that was unused for the longest gives way if that is
- * over two minutes, or else the one worth least, if it is old enough not to be evicted and the
- * newcomer is worth more: followers before consumers, many partitions before few.
+ * <p>When the cache is full, the least recently used session is evicted if it has been idle for
+ * over two minutes. Otherwise the lowest-priority evictable session is evicted if the new session
+ * has a higher priority: followers rank above consumers, then more partitions above fewer. A
+ * session is evictable after two minutes, or at once if it is a consumer's and the new session is a
+ * follower's.
  */
 public final class FetchSessions {
-  /** The id of no session. */
+  /** The session id that means no session. */
   public static final int NO_SESSION = 0;
 
-  /** A request that names all of its partitions and would like a session. */
+  /** The epoch of a full fetch request that asks for a new session. */
   static final int FULL = 0;
 
-  /** A request that names all of its partitions and wants no session. */
+  /** The epoch of a full fetch request that does not want a session. */
   static final int SESSIONLESS = -1;
 
-  /** How old a session is before others may take its slot, and how long unused. */
+  /** The age, or idle time, after which a session may be evicted. */
   static final long EVICTABLE_MS = 120_000;
 
-  /**
-   * How many partitions all sessions may have together: they are what a session costs, some 250
-   * bytes each.
-   */
+  /** Limit on the total partitions in all sessions. Each costs about 250 bytes of heap. */
   static final int MAX_PARTITIONS =
       (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 2048);
 
-  /** Up to so many partitions, comparing each pair is cheaper than a hash table. */
+  /** Up to this many partitions, a pairwise duplicate check is cheaper than a hash map. */
   private static final int FEW_PARTITIONS = 64;
 
   private static final int CONSUMER = -1;
 
-  /** The longest name that a topic may have: another one is asked for by mistake, or worse. */
+  /** The longest legal topic name. Longer names are never cached. */
   private static final int LONGEST_NAME = 249;
 
   private final int slots;
@@ -55,9 +54,10 @@ public final class FetchSessions {
   private final AtomicBoolean making = new AtomicBoolean();
 
   /**
-   * @param slots how many sessions there may be
-   * @param clock for their age
-   * @param mostRestMs how long a partition may rest at most, see {@link FetchScope#rest}
+   * Creates an empty cache.
+   *
+   * @param slots the maximum number of sessions
+   * @param maxParkMs the longest time that a partition stays parked; see {@link FetchScope#rest}
    */
   public FetchSessions(int slots, Clock clock, long mostRestMs) {
     this.slots = slots;
@@ -66,9 +66,9 @@ public final class FetchSessions {
   }
 
   /**
-   * What a request is about.
+   * Returns the fetch context for a request, looking up and updating its session.
    *
-   * @param byId whether its version names topics by id
+   * @param usesTopicIds whether the request version identifies topics by id
    */
   public FetchScope open(Fetch.Request request, boolean byId) {
     if (request.sessionEpoch() == FULL || request.sessionEpoch() == SESSIONLESS) {
@@ -101,7 +101,8 @@ public final class FetchSessions {
     }
     if (hasImpossibleNames(request)) {
       sessions.remove(session.id(), session);
-      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request); // it goes on without one
+      // the client falls back to full fetch requests
+      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
     }
     int before = session.size();
     session.update(request);
@@ -151,8 +152,8 @@ public final class FetchSessions {
   }
 
   /**
-   * As in Apache Kafka, a repeated partition is read once: in its first place, as its last entry
-   * says.
+   * Removes duplicate partitions as Apache Kafka does: the last entry wins and takes the position
+   * of the first.
    */
   private static List<FetchTarget> merged(List<FetchTarget> targets) {
     Map<FetchSession.Key, FetchTarget> last = new LinkedHashMap<>(2 * targets.size());
@@ -165,9 +166,9 @@ public final class FetchSessions {
   }
 
   /**
-   * A new session, if there is room for it.
+   * Creates a session if the cache has or can make space for it.
    *
-   * @return its id, or {@link #NO_SESSION}
+   * @return the session id, or {@link #NO_SESSION}
    */
   int create(boolean follower, boolean byId, List<FetchTarget> targets) {
     if (slots == 0
@@ -176,7 +177,8 @@ public final class FetchSessions {
       return NO_SESSION;
     }
     if (!making.compareAndSet(false, true)) {
-      return NO_SESSION; // somebody else is at it: the client tries again with its next request
+      // another thread is creating a session; the client retries with its next request
+      return NO_SESSION;
     }
     try {
       long nowMs = clock.monotonicMs();
@@ -192,7 +194,10 @@ public final class FetchSessions {
     }
   }
 
-  /** Whether there are names that would cost more memory than a partition is meant to. */
+  /**
+   * Returns true if a topic name is longer than the legal maximum and would exceed the
+   * per-partition memory estimate.
+   */
   private static boolean hasImpossibleNames(Fetch.Request request) {
     for (Fetch.Request.Topic topic : request.topics()) {
       if (topic.topic().length() > LONGEST_NAME) {
@@ -212,7 +217,7 @@ public final class FetchSessions {
 
   private boolean hasRoom(boolean follower, int size, int id, long nowMs) {
     if (partitionCount() + size > MAX_PARTITIONS) {
-      // Abandoned sessions must not keep the budget for ever.
+      // Abandoned sessions must not hold the partition budget forever.
       sessions.values().removeIf(session -> nowMs - session.usedMs() > EVICTABLE_MS);
       if (partitionCount() + size > MAX_PARTITIONS) {
         return false;
@@ -260,12 +265,12 @@ public final class FetchSessions {
     return sizeA != sizeB ? Integer.compare(sizeA, sizeB) : Integer.compare(idA, idB);
   }
 
-  /** How many sessions there are. */
+  /** Returns the number of cached sessions. */
   public int count() {
     return sessions.size();
   }
 
-  /** How many partitions they have together. */
+  /** Returns the total number of partitions in all sessions. */
   public int partitionCount() {
     int count = 0;
     for (FetchSession session : sessions.values()) {

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.Fetch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that is fetched: what the client wants of it, and, in a session, what it was told of
- * it last. Belongs to one request, or to a session and then to whoever has claimed that.
+ * One partition of a Fetch: the client's request and, within a session, the offsets last sent to
+ * the client. Owned by the request, or by the thread that has claimed the session.
  */
 public final class FetchTarget {
   private static final long NEVER_TOLD = -1;
@@ -18,10 +18,10 @@ public final class FetchTarget {
   private long highWatermark = NEVER_TOLD;
   private long logStartOffset = NEVER_TOLD;
 
-  /** Of the session that it belongs to; null outside of one. */
+  /** The wake-up queue of the session; null if the partition is not in a session. */
   private volatile @Nullable TargetNews news;
 
-  /** When the client fetched last before it forgot this. */
+  /** The session's last fetch time when this partition was removed from it. */
   private volatile long forgottenMs = Long.MIN_VALUE;
 
   FetchTarget(String topic, Uuid topicId, Fetch.Request.Partition wanted) {
@@ -30,17 +30,17 @@ public final class FetchTarget {
     this.wanted = wanted;
   }
 
-  /** The topic's name, empty in requests that name topics by id. */
+  /** Returns the topic name, which is empty if the request uses topic ids. */
   public String topic() {
     return topic;
   }
 
-  /** The topic's id, zero in requests that name topics by name. */
+  /** Returns the topic id, which is zero if the request uses topic names. */
   public Uuid topicId() {
     return topicId;
   }
 
-  /** What the client wants. */
+  /** Returns the client's latest fetch parameters for this partition. */
   public Fetch.Request.Partition wanted() {
     return wanted;
   }
@@ -53,17 +53,16 @@ public final class FetchTarget {
     news = ofSession;
   }
 
-  /** The session goes on without it. */
   void forget() {
     forgottenMs = fetchedMs();
     news = null;
   }
 
   /**
-   * It rests no more; see {@link FetchScope#rest}. Any thread.
+   * Unparks the partition; see {@link FetchScope#rest}. Thread-safe.
    *
-   * @param records whether there is what a fetch waits for, and not only something to be told with
-   *     the next answer
+   * @param hasRecords true to complete a delayed fetch now, false if the change can wait for the
+   *     next response
    */
   public void wake(boolean records) {
     TargetNews ofSession = news;
@@ -72,26 +71,34 @@ public final class FetchTarget {
     }
   }
 
-  /** When the client last fetched in the session that has this, or had it; monotonic. */
+  /**
+   * Returns the monotonic time of the last fetch in the session while this partition was part of
+   * it.
+   */
   public long fetchedMs() {
     TargetNews ofSession = news;
     return ofSession == null ? forgottenMs : ofSession.fetchedMs();
   }
 
-  /** Whether the client has been told how far the log is committed, and where it begins. */
+  /**
+   * Returns true if this high watermark and log start offset are the ones last sent to the client.
+   */
   public boolean isTold(long committed, long start) {
     return highWatermark == committed && logStartOffset == start;
   }
 
-  /** Takes note of what the client is told. */
+  /** Remembers the offsets sent to the client in a response. */
   void tell(Fetch.Response.PartitionData answer) {
-    // What goes with an error is sent again once the error is gone.
+    // After an error, the offsets are sent again with the first successful response.
     boolean failed = answer.errorCode() != ErrorCode.NONE.code() || diverges(answer);
     highWatermark = failed ? NEVER_TOLD : answer.highWatermark();
     logStartOffset = answer.logStartOffset();
   }
 
-  /** Whether an answer holds anything that the client has not been told yet. */
+  /**
+   * Returns true if the response has records, an error or changed metadata, and so belongs in an
+   * incremental fetch response.
+   */
   boolean isNews(Fetch.Response.PartitionData answer) {
     return recordsBytes(answer) > 0
         || answer.highWatermark() != highWatermark

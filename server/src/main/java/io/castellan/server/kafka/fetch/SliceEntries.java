@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a slice of a segment into memory, entry by entry: some at a time, or one that is larger
- * than that. For one thread at a time.
+ * Reads a log slice into memory entry by entry, through a 32 KiB window that grows for a larger
+ * entry. Not thread-safe.
  */
 final class SliceEntries {
   private static final int WINDOW_BYTES = 32 * 1024;
@@ -23,7 +23,7 @@ final class SliceEntries {
   private ByteBuf window = Unpooled.EMPTY_BUFFER;
   private int read;
 
-  /** Begins at a position in the slice, that of an entry. */
+  /** Creates a reader at a position in the slice, which must be the start of an entry. */
   SliceEntries(LogSlice slice, int position) {
     this.slice = slice;
     this.read = position;
@@ -31,10 +31,10 @@ final class SliceEntries {
   }
 
   /**
-   * Moves to the next entry that the slice holds completely.
+   * Advances to the next complete entry in the slice.
    *
    * @return false if there is none
-   * @throws InvalidRecordException at bytes that are no entry
+   * @throws InvalidRecordException if the bytes are not a valid entry
    * @throws StorageException if the file cannot be read
    */
   boolean next() throws InvalidRecordException {
@@ -44,14 +44,17 @@ final class SliceEntries {
       int entry = entryBytes();
       int wanted = Math.min(left, Math.max(WINDOW_BYTES, entry));
       if (entry > left || wanted <= window.readableBytes() - records.position()) {
-        return false; // an entry that the slice cuts short, or nothing left
+        return false; // the slice is exhausted or ends in a partial entry
       }
       fill(from, wanted);
     }
     return true;
   }
 
-  /** The size of the entry that the window cuts short, as far as that can be seen. */
+  /**
+   * Returns the size of the partial entry at the end of the window, or 0 if its length field is not
+   * in the window.
+   */
   private int entryBytes() {
     int at = records.position();
     return window.readableBytes() - at < RecordBatch.LOG_OVERHEAD
@@ -67,7 +70,7 @@ final class SliceEntries {
     try {
       while (bytes.hasRemaining()) {
         if (slice.channel().read(bytes, slice.position() + from + bytes.position()) < 0) {
-          throw new EOFException("end of file (expected: " + wanted + " bytes)");
+          throw new EOFException("unexpected end of file while reading " + wanted + " bytes)");
         }
       }
     } catch (IOException e) {
@@ -79,7 +82,7 @@ final class SliceEntries {
     records.wrap(window);
   }
 
-  /** The entry that {@link #next} has moved to. */
+  /** Returns the entry that {@link #next} advanced to. */
   Records entry() {
     return records;
   }

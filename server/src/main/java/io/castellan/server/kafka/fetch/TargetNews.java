@@ -6,10 +6,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those of a session's partitions that rested, and have something for the client again. Added to by
- * any thread; listened to and taken by whoever has claimed the session.
+ * The parked partitions of a fetch session that have been woken. Any thread may add to it; only the
+ * thread that has claimed the session drains it.
  *
- * <p>What comes between the taking and the listening is not lost: who listens is called at once.
+ * <p>A wake-up between draining and registering a listener is not lost: the listener runs
+ * immediately.
  */
 final class TargetNews {
   private final ConcurrentLinkedQueue<FetchTarget> woken = new ConcurrentLinkedQueue<>();
@@ -17,20 +18,19 @@ final class TargetNews {
   private volatile boolean urgent;
   private volatile long fetchedMs;
 
-  /** The session's client fetches. */
+  /** Records the time of a fetch in this session. */
   void onFetch(long nowMs) {
     fetchedMs = nowMs;
   }
 
-  /** When it fetched last. */
   long fetchedMs() {
     return fetchedMs;
   }
 
   /**
-   * A partition rests no more.
+   * Queues a woken partition.
    *
-   * @param records whether a fetch that waits is to be answered for it
+   * @param hasRecords whether a delayed fetch should be completed for it
    */
   void add(FetchTarget target, boolean records) {
     woken.add(target);
@@ -40,7 +40,7 @@ final class TargetNews {
     }
   }
 
-  /** Has somebody called, once, when there is something that a fetch waits for. */
+  /** Registers a one-shot listener that runs when a woken partition has records. */
   void listen(Runnable whenUrgent) {
     listener.set(whenUrgent);
     if (urgent) {
@@ -56,7 +56,7 @@ final class TargetNews {
   }
 
   void take(Consumer<FetchTarget> taker) {
-    urgent = false; // before the look at them: who comes meanwhile is urgent still
+    urgent = false; // cleared before draining, so that a concurrent wake-up sets it again
     FetchTarget next;
     while ((next = woken.poll()) != null) {
       taker.accept(next);

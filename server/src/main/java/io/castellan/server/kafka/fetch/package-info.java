@@ -1,29 +1,29 @@
 /**
- * What a Fetch needs beyond the log that it reads: sessions (KIP-227), and the conversion of what
- * is stored for consumers that know only older formats.
+ * Fetch support beyond the log itself: incremental fetch sessions (KIP-227) and down-conversion for
+ * consumers that only support older message formats.
  *
- * <h2>What looks wrong and is right</h2>
+ * <h2>Design notes</h2>
  *
  * <ul>
- *   <li>A session has no owner: requests that name it may come through any connection, so through
- *       any event loop. Each touches it twice, for microseconds, and claims it meanwhile. Whoever
- *       finds it claimed is told that its epoch is wrong: a client sends one request of a session
- *       at a time, so that there was a second sender, or none that means well.
- *   <li>What a follower has all of is not looked at with each of its fetches: a broker that leads
- *       thousands of partitions, to few of which anything happens at a time, would do little else.
- *       They rest, and the partition wakes them; when their follower fetched last, by which it is
- *       known whether it lags, is remembered once for all of them. Now and then all are looked at,
- *       to find what a partition should ever fail to say.
- *   <li>An answer that is being converted has told its size before it is known. What it grows short
- *       of that is filled with an entry that no client can read to its end, as clients expect the
- *       last one to be cut short anyway; what would exceed it is left for the next request.
+ *   <li>A session has no owning thread, because its requests may arrive on any connection and
+ *       therefore on any event loop. Each request claims the session twice, for microseconds. A
+ *       request that finds the session already claimed gets INVALID_FETCH_SESSION_EPOCH: a correct
+ *       client has only one request per session in flight.
+ *   <li>Partitions on which a follower is fully caught up are not read on every fetch, or a broker
+ *       that leads thousands of mostly idle partitions would do little else. They are parked until
+ *       the partition wakes them. The follower's last fetch time, which decides whether it lags, is
+ *       stored once per session. All parked partitions are re-read periodically in case a wake-up
+ *       was missed.
+ *   <li>A down-converted response declares its size before conversion finishes. If the converted
+ *       data is shorter, it is padded with a partial entry, which clients expect at the end of a
+ *       response anyway. Data that does not fit is left for the next request.
  * </ul>
  *
- * <h2>Rejected</h2>
+ * <h2>Rejected alternatives</h2>
  *
- * <p>Sessions of one connection only: a client that reconnects would have to name all of its
- * partitions again, which is what sessions are there to avoid. Converting a whole answer before it
- * is sent: requests before version 3 have no limit but the number of their partitions.
+ * <p>Per-connection sessions: a reconnecting client would have to send a full fetch request, which
+ * sessions exist to avoid. Converting the whole response before sending it: before Fetch v3, the
+ * response size is bounded only by the number of partitions.
  */
 @NullMarked
 package io.castellan.server.kafka.fetch;

@@ -4,19 +4,19 @@ import io.castellan.server.kafka.interbroker.LinkSettings;
 import io.castellan.server.kafka.interbroker.ReplicaVersions;
 
 /**
- * What followers go by.
+ * The config of the replica fetchers.
  *
- * @param brokerId this broker
+ * @param brokerId this broker's id
  * @param fetchersPerLeader {@code num.replica.fetchers}
- * @param waitMs {@code replica.fetch.wait.max.ms}: how long a leader without news may keep a fetch
+ * @param maxWaitMs {@code replica.fetch.wait.max.ms}
  * @param minBytes {@code replica.fetch.min.bytes}
- * @param partitionBytes {@code replica.fetch.max.bytes}
- * @param responseBytes {@code replica.fetch.response.max.bytes}
- * @param backoffMs {@code replica.fetch.backoff.ms}: how long a partition, or a leader, is left
- *     alone that has nothing but an error
- * @param versions of the requests
- * @param link of each connection
- * @param throttle of what followers ask for
+ * @param maxPartitionBytes {@code replica.fetch.max.bytes}
+ * @param maxResponseBytes {@code replica.fetch.response.max.bytes}
+ * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before retrying a partition or
+ *     leader after an error
+ * @param versions the request versions to use
+ * @param link the config of each connection to a leader
+ * @param throttle the follower replication throttle
  */
 public record FetcherSettings(
     int brokerId,

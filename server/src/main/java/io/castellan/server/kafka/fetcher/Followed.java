@@ -6,7 +6,10 @@ import io.castellan.server.kafka.partition.FollowerTurn;
 import io.castellan.server.kafka.replica.FollowerSync;
 import org.jspecify.annotations.Nullable;
 
-/** One partition of a fetcher, and what it needs next. Owned by the fetcher's event loop. */
+/**
+ * A replica fetcher's state for one partition, including the next request to send for it. Owned by
+ * the fetcher's event loop.
+ */
 final class Followed {
   private static final long UNKNOWN = -1;
 
@@ -25,15 +28,18 @@ final class Followed {
     return partition;
   }
 
-  /** What the leader is to be asked; null while the partition works, or rests. */
+  /**
+   * Returns the request to send to the leader, or null while the partition is processing a response
+   * or backing off.
+   */
   FollowerTurn.@Nullable Ask ask() {
     return ask;
   }
 
   /**
-   * It knows what it needs next.
+   * Sets the next request to send for this partition.
    *
-   * @param fetch the number of the first fetch that may ask for it
+   * @param fetch the sequence number of the first Fetch that can include it
    */
   void wants(FollowerTurn.Ask next, int fetch) {
     wantsNothing();
@@ -41,26 +47,31 @@ final class Followed {
     firstFetch = fetch;
   }
 
-  /** It works, or rests. */
+  /** Clears the request while the partition processes a response or backs off. */
   void wantsNothing() {
     ask = null;
     outOfRange = false;
     leaderEnd = UNKNOWN;
   }
 
-  /** Whether a fetch was about what it still wants. */
+  /**
+   * Returns true if the Fetch with this sequence number carried the partition's current request.
+   */
   boolean isAskedBy(int fetch) {
     return fetch() != null && firstFetch <= fetch;
   }
 
-  /** The leader has only this to say; false if it said the same the last time. */
+  /** Records the leader's error code. Returns true if it differs from the previous one. */
   boolean onError(ErrorCode error) {
     boolean news = error != lastError;
     lastError = error;
     return news;
   }
 
-  /** The leader does not have the offset: what it has instead is asked first. */
+  /**
+   * Handles OFFSET_OUT_OF_RANGE: the leader's log end and start offsets must be listed before
+   * fetching resumes.
+   */
   void onOutOfRange() {
     outOfRange = true;
   }
@@ -69,7 +80,9 @@ final class Followed {
     return outOfRange && ask != null;
   }
 
-  /** The end of the leader's log, asked for because ours is out of range; -1 until it is known. */
+  /**
+   * Returns the leader's log end offset, listed after OFFSET_OUT_OF_RANGE, or -1 until it is known.
+   */
   long leaderEnd() {
     return leaderEnd;
   }
@@ -78,14 +91,14 @@ final class Followed {
     leaderEnd = offset;
   }
 
-  /** The records that it wants; null if it wants something else first. */
+  /** Returns the pending fetch, or null if the partition needs another kind of request first. */
   FollowerSync.@Nullable Fetch fetch() {
     return !outOfRange && ask != null && ask.step() instanceof FollowerSync.Fetch fetch
         ? fetch
         : null;
   }
 
-  /** The epoch whose end it wants to know; null if it wants something else. */
+  /** Returns the pending OffsetForLeaderEpoch lookup, or null if there is none. */
   FollowerSync.@Nullable AskEpochEnd epochEnd() {
     return ask != null && ask.step() instanceof FollowerSync.AskEpochEnd end ? end : null;
   }

@@ -17,13 +17,13 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands each partition its part of a leader's answer. On the fetcher's event loop. */
+/** Dispatches a leader's responses to the follower partitions. Runs on the fetcher's event loop. */
 final class LeaderAnswers {
   private static final Logger log = LoggerFactory.getLogger(LeaderAnswers.class);
 
   private final LeaderFetcher fetcher;
 
-  /** Those whom the leader has nothing for but an error, while an answer is handed out. */
+  /** The partitions with a new error in the current response, grouped by error. */
   private final Map<ErrorCode, List<Followed>> refused = new EnumMap<>(ErrorCode.class);
 
   LeaderAnswers(LeaderFetcher fetcher) {
@@ -31,10 +31,10 @@ final class LeaderAnswers {
   }
 
   /**
-   * Records. What a session does not mention has no news.
+   * Handles a Fetch response. Partitions omitted from an incremental response are unchanged.
    *
-   * @param fetch the number of the request
-   * @param byId whether topics are named by their ids
+   * @param fetchNumber the sequence number of the request
+   * @param usesTopicIds whether the response identifies topics by id
    */
   void take(Fetch.Response answer, int fetch, boolean byId) {
     for (Fetch.Response.FetchableTopicResponse topic : answer.responses()) {
@@ -82,7 +82,7 @@ final class LeaderAnswers {
     }
   }
 
-  /** Where epochs end in the leader's logs. */
+  /** Handles an OffsetForLeaderEpoch response. */
   void take(OffsetForLeaderEpoch.Response answer, List<Followed> asked) {
     Map<TopicPartition, Followed> byPartition = byPartition(asked);
     for (OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult topic : answer.topics()) {
@@ -102,9 +102,9 @@ final class LeaderAnswers {
   }
 
   /**
-   * Where the leader's logs end, or begin.
+   * Handles a ListOffsets response.
    *
-   * @param ends which of the two was asked for: first the ends, then the beginnings
+   * @param latest true for log end offsets, which are requested first; false for log start offsets
    */
   void take(ListOffsets.Response answer, List<Followed> asked, boolean ends) {
     Map<TopicPartition, Followed> byPartition = byPartition(asked);
@@ -138,7 +138,10 @@ final class LeaderAnswers {
     return byPartition;
   }
 
-  /** Most often either side has not heard of the newest decision yet. */
+  /**
+   * Backs off the partition. The usual cause is that one of the two brokers has not yet received
+   * the latest LeaderAndIsr request.
+   */
   private void onError(Followed followed, ErrorCode error) {
     if (followed.onError(error)) {
       refused.computeIfAbsent(error, reason -> new ArrayList<>()).add(followed);
@@ -146,13 +149,13 @@ final class LeaderAnswers {
     fetcher.rest(followed);
   }
 
-  /** All of a topic's thousand partitions may have the same to say. */
+  /** Logs one line per error code, because thousands of partitions can fail with the same error. */
   private void tellRefused() {
     refused.forEach(
         (error, all) ->
             log.info(
-                "leader has no records for us partition={} others={} leader={} leaderEpoch={}"
-                    + " reason={}",
+                "Replica fetcher received an error from the leader and will retry partition={}"
+                    + " otherPartitions={} leader={} leaderEpoch={} error={}",
                 all.get(0).partition().topicPartition(),
                 all.size() - 1,
                 fetcher.leader(),

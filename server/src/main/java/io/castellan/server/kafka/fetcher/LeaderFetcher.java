@@ -29,11 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one leader for what the partitions lack that follow it here: one request at a time for all
- * of them, then the next when each has taken its part. Owned by its event loop.
+ * Fetches from one leader for a set of follower partitions, with one request in flight at a time.
+ * Owned by its event loop.
  *
- * <p>Partitions are worked on by their own lanes. The next request waits for all of them, for to
- * ask from an offset says that everything before it is in the log.
+ * <p>Each partition processes its part of a response on its own lane. The next request waits for
+ * all of them, because a fetch offset tells the leader that every earlier record is in the
+ * follower's log.
  */
 final class LeaderFetcher {
   private static final Logger log = LoggerFactory.getLogger(LeaderFetcher.class);
@@ -46,27 +47,32 @@ final class LeaderFetcher {
   private final LeaderAnswers answers = new LeaderAnswers(this);
   private final Map<TopicPartition, Followed> partitions = new HashMap<>();
 
-  /** Those that want something else than records first. */
+  /**
+   * The partitions that need a ListOffsets or OffsetForLeaderEpoch request before they can fetch.
+   */
   private final Set<Followed> puzzled = new LinkedHashSet<>();
 
   private final Map<Uuid, String> topicNames = new HashMap<>();
   private final SentSession session = new SentSession();
 
-  /** Whether there may be partitions here that are to be asked for no more. */
+  /** Set when some partitions may no longer follow this leader in the same epoch. */
   private volatile boolean someHaveLeft;
 
-  /** How many fetches have been sent. */
+  /** The number of Fetch requests sent, used as their sequence number. */
   private int fetches;
 
-  /** Whether the last fetch left partitions out for the throttle's sake. */
+  /** Whether the replication throttle excluded partitions from the last fetch. */
   private boolean heldBack;
 
   private @Nullable BrokerLink link;
 
-  /** Of the requests on this link; null until the leader has said what it knows. */
+  /** The request versions negotiated on this link; null until the ApiVersions response arrives. */
   private @Nullable ReplicaVersions versions;
 
-  /** How many partitions are at work, and whether an answer is awaited: then it is not our turn. */
+  /**
+   * The number of partitions still processing a response. No request is sent until it is zero and
+   * no request is in flight.
+   */
   private int working;
 
   private boolean asking;
@@ -75,8 +81,10 @@ final class LeaderFetcher {
   private String lastFailure = "";
 
   /**
-   * @param dial gives a new link to the leader, on this event loop; null while nobody knows where
-   *     it is
+   * Creates a fetcher with no partitions.
+   *
+   * @param linkFactory creates a link to the leader on this event loop, or returns null if the
+   *     leader's address is unknown
    */
   LeaderFetcher(
       int leader,
@@ -92,8 +100,8 @@ final class LeaderFetcher {
   }
 
   /**
-   * Take a partition, in the place of what it was before. From any thread. One that is handed over
-   * may follow no more by now, and what it has become be here already.
+   * Adds a partition, replacing any earlier state for it. Thread-safe. A stale proxy is ignored,
+   * because a transferred partition may arrive after its successor from a newer epoch.
    */
   void add(FollowerProxy partition) {
     loop.execute(
@@ -110,7 +118,10 @@ final class LeaderFetcher {
         });
   }
 
-  /** A partition follows this leader no more, or as of another epoch. From any thread. */
+  /**
+   * Notes that a partition has changed its leader or leader epoch and must be dropped before the
+   * next request. Thread-safe.
+   */
   void onLeft() {
     if (!someHaveLeft) {
       someHaveLeft = true;
@@ -118,9 +129,9 @@ final class LeaderFetcher {
   }
 
   /**
-   * Leave some partitions to others. From any thread.
+   * Removes the matching partitions so that other fetchers can take them. Thread-safe.
    *
-   * @param taker makes each go on from what is in its log then
+   * @param consumer receives each removed partition and resumes it from its log end offset
    */
   void handOver(Predicate<TopicPartition> which, Consumer<FollowerProxy> taker) {
     loop.execute(
@@ -140,9 +151,9 @@ final class LeaderFetcher {
   }
 
   /**
-   * End. From any thread.
+   * Shuts down the fetcher. Thread-safe.
    *
-   * @return done once no partition is handed anything more
+   * @return a future that completes once no more responses will be passed to partitions
    */
   Future<?> close() {
     return loop.submit(
@@ -161,7 +172,10 @@ final class LeaderFetcher {
     versions = null;
   }
 
-  /** Let a partition go on by itself until it knows what it needs next. */
+  /**
+   * Runs a step on the partition's lane, and holds back the next request until the step reports the
+   * partition's next action.
+   */
   void work(Followed followed, Consumer<Consumer<FollowerTurn>> step) {
     followed.wantsNothing();
     puzzled.remove(followed);
@@ -178,7 +192,8 @@ final class LeaderFetcher {
 
   private void onWorked(Followed followed, FollowerTurn next) {
     working--;
-    if (partitions.get(followed.partition().topicPartition()) == followed) { // else it is anew
+    if (partitions.get(followed.partition().topicPartition()) == followed) {
+      // otherwise it was replaced or removed
       take(followed, next);
     }
     proceed();
@@ -206,29 +221,33 @@ final class LeaderFetcher {
     String topic = wanted.topicPartition().topic();
     if (!topic.equals(topicNames.put(wanted.topicId(), topic))
         && topicNames.size() > 2 * partitions.size()) {
-      topicNames.clear(); // most of these topics have gone
+      topicNames.clear(); // most of the cached topics are no longer fetched
       for (Followed one : partitions.values()) {
         topicNames.put(one.partition().topicId(), one.partition().topicPartition().topic());
       }
     }
   }
 
-  /** The leader is to be asked something else than for records. */
+  /**
+   * Takes the partition out of the fetch session until its ListOffsets or OffsetForLeaderEpoch
+   * request completes.
+   */
   private void puzzle(Followed followed) {
     session.leave(followed.partition().topicPartition());
     puzzled.add(followed);
   }
 
-  /** The leader does not have the offset that a partition has asked for. */
+  /** Handles OFFSET_OUT_OF_RANGE for a partition's fetch offset. */
   void onOutOfRange(Followed followed) {
     followed.onOutOfRange();
     puzzle(followed);
   }
 
   /**
-   * The partition that a fetch has asked for; null if it wants something else by now.
+   * Returns the partition that a Fetch response entry belongs to, or null if its request has
+   * changed since that Fetch was sent.
    *
-   * @param topic its name; null for that of the topic id
+   * @param topic the topic name, or null to look it up by topic id
    */
   @Nullable Followed asked(int fetch, @Nullable String topic, Uuid topicId, int partition) {
     String name = topic == null ? topicNames.get(topicId) : topic;
@@ -240,7 +259,7 @@ final class LeaderFetcher {
         : null;
   }
 
-  /** Leave a partition alone for a while. */
+  /** Excludes a partition from requests for {@code replica.fetch.backoff.ms}. */
   void rest(Followed followed) {
     followed.wantsNothing();
     puzzled.remove(followed);
@@ -255,13 +274,14 @@ final class LeaderFetcher {
         TimeUnit.MILLISECONDS);
   }
 
-  /** Ask the leader, if nothing else is under way. */
+  /** Sends the next request to the leader unless the fetcher is busy, backing off or closed. */
   private void proceed() {
     if (asking || working > 0 || resting || closed) {
       return;
     }
     if (someHaveLeft) {
-      someHaveLeft = false; // before the look at them: who leaves meanwhile is looked for again
+      // cleared before the scan, so that a concurrent change triggers another scan
+      someHaveLeft = false;
       partitions.values().removeIf(this::hasGone);
     }
     if (partitions.isEmpty()) {
@@ -309,7 +329,10 @@ final class LeaderFetcher {
     return true;
   }
 
-  /** Leave out of the next fetch what is over the limit, and take in again what is not. */
+  /**
+   * Removes throttled partitions from the next fetch and adds back those that are no longer
+   * throttled.
+   */
   private void holdBack() {
     boolean limited = settings.throttle().isOn();
     if (!limited && !heldBack) {
@@ -330,12 +353,14 @@ final class LeaderFetcher {
     }
   }
 
-  /** Records of a partition have come. */
+  /** Counts fetched bytes against the follower replication quota. */
   void onBytes(Followed followed, int bytes) {
     settings.throttle().onBytes(followed.partition().topicPartition(), bytes);
   }
 
-  /** A leader of an older release is asked in what it knows. */
+  /**
+   * Sends ApiVersions so that a leader on an older release gets request versions that it supports.
+   */
   private void introduce() {
     BrokerLink open = dialled();
     if (open == null) {
@@ -348,7 +373,9 @@ final class LeaderFetcher {
           asking = false;
           versions = settings.versions().knownBy(known);
           if (versions == null) {
-            onFailure("it is of a release before 2.7: set inter.broker.protocol.version to that");
+            onFailure(
+                "the leader runs a Kafka release older than 2.7; set inter.broker.protocol.version"
+                    + " to that release");
           } else {
             proceed();
           }
@@ -388,7 +415,10 @@ final class LeaderFetcher {
     if (session.onAnswer(error, answer.sessionId())) {
       answers.take(answer, fetch, byId);
     } else if (error != ErrorCode.FETCH_SESSION_ID_NOT_FOUND) {
-      log.info("fetch session refused leader={} reason={}", leader, error);
+      log.info(
+          "Leader returned a fetch session error, retrying with a full fetch leader={} error={}",
+          leader,
+          error);
       pause();
     }
   }
@@ -398,7 +428,7 @@ final class LeaderFetcher {
       link = dial.get();
     }
     if (link == null) {
-      onFailure("broker " + leader + ": its address is not known");
+      onFailure("the address of broker " + leader + " is unknown");
     }
     return link;
   }
@@ -420,7 +450,7 @@ final class LeaderFetcher {
           public void onAnswer(R answer) {
             asking = false;
             lastFailure = "";
-            working++; // until all of the answer is handed out
+            working++; // blocks the next request until the whole response is dispatched
             if (!closed) {
               taker.accept(answer);
             }
@@ -442,14 +472,19 @@ final class LeaderFetcher {
     }
     if (!reason.equals(lastFailure)) {
       lastFailure = reason;
-      log.warn("leader not reached leader={} partitions={} {}", leader, partitions.size(), reason);
+      log.warn(
+          "Replica fetcher cannot fetch from the leader and will retry leader={} partitions={}"
+              + " reason={}",
+          leader,
+          partitions.size(),
+          reason);
     }
     session.onFailure();
-    hangUp(); // it may have moved
+    hangUp(); // the leader's address may have changed
     pause();
   }
 
-  /** Leave the leader alone for a while. */
+  /** Suspends all requests to the leader for {@code replica.fetch.backoff.ms}. */
   void pause() {
     if (!resting) {
       resting = true;

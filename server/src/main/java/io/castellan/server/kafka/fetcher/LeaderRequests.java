@@ -17,7 +17,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What a follower says to its leader. */
+/**
+ * Builds the Fetch, ListOffsets and OffsetForLeaderEpoch requests that a follower sends to its
+ * leader.
+ */
 final class LeaderRequests {
   private static final long EARLIEST = -2;
   private static final long LATEST = -1;
@@ -25,7 +28,7 @@ final class LeaderRequests {
   private static final long HIGH_WATERMARK_UNKNOWN = Long.MAX_VALUE;
   private static final Fetch.Request.ReplicaState NOBODY = new Fetch.Request.ReplicaState(-1, -1);
 
-  /** The first version of Fetch in which the follower names its registration. */
+  /** The first Fetch version that carries the follower's broker epoch. */
   private static final int FETCH_WITH_BROKER_EPOCH = 15;
 
   private final FetcherSettings settings;
@@ -36,7 +39,7 @@ final class LeaderRequests {
     this.brokerEpoch = brokerEpoch;
   }
 
-  /** What a partition that wants records asks for. */
+  /** Returns the fetch session entry for a partition with a pending fetch. */
   SentSession.Wanted wanted(Followed followed) {
     FollowerProxy partition = followed.partition();
     FollowerTurn.Ask ask = Objects.requireNonNull(followed.ask());
@@ -85,7 +88,10 @@ final class LeaderRequests {
                     Objects.requireNonNull(followed.epochEnd()).epoch())));
   }
 
-  /** Where the logs of the leader end, or begin. */
+  /**
+   * Builds a request for the leader's log end offsets if {@code latest} is true, otherwise for its
+   * log start offsets.
+   */
   ListOffsets.Request listOffsets(List<Followed> outOfRange, boolean ends) {
     return new ListOffsets.Request(
         settings.brokerId(),

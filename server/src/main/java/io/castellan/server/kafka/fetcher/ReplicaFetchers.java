@@ -11,24 +11,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that follow another broker's partitions, spread over {@code num.replica.fetchers} connections
- * to each leader. Any thread.
+ * Assigns follower partitions to replica fetchers, with {@code num.replica.fetchers} connections to
+ * each leader. Thread-safe.
  */
 public final class ReplicaFetchers implements Followers, AutoCloseable {
-  /** Makes connections to leaders. Any thread. */
+  /** Creates connections to leaders. Thread-safe. */
   public interface Leaders {
     /**
-     * A link to a broker, not connected yet.
+     * Creates an unconnected link to a broker.
      *
-     * @param loop whose events it is to have
-     * @return null when nobody knows where the broker is
+     * @param loop the event loop that will own the link
+     * @return the link, or null if the broker's address is unknown
      */
     @Nullable BrokerLink dial(int brokerId, EventLoop loop);
   }
 
   private record Key(int leader, int index) {}
 
-  /** An event loop that takes longer hangs, and must not keep the logs from being closed. */
+  /**
+   * Bounds the wait for each fetcher, so that a stuck event loop cannot prevent the logs from being
+   * closed.
+   */
   private static final int CLOSE_WAIT_MS = 1_000;
 
   private final FetcherSettings settings;
@@ -40,8 +43,10 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
   private volatile boolean retired;
 
   /**
-   * @param loops that the fetchers are spread over
-   * @param brokerEpoch of this broker's registration, -1 before there is one
+   * Creates a manager with no fetchers.
+   *
+   * @param loops the event loops that run the fetchers
+   * @param brokerEpoch supplies this broker's epoch, or -1 before it has registered
    */
   public ReplicaFetchers(
       FetcherSettings settings, EventLoopGroup loops, Leaders leaders, Supplier<Long> brokerEpoch) {
@@ -67,7 +72,9 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
         .add(follower);
   }
 
-  /** All of this leader's look, for the partition may just be on its way from one to another. */
+  /**
+   * Notifies every fetcher of this leader, because the partition may be moving between two of them.
+   */
   @Override
   public void left(TopicPartition partition, int leader) {
     fetchers.forEach(
@@ -78,7 +85,7 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
         });
   }
 
-  /** Have so many connections to each leader from now on, and spread the partitions over them. */
+  /** Changes the number of fetchers per leader and redistributes the partitions. */
   public void spread(int fetchersPerLeader) {
     if (perLeader != fetchersPerLeader) {
       perLeader = fetchersPerLeader;
@@ -99,16 +106,16 @@ public final class ReplicaFetchers implements Followers, AutoCloseable {
   }
 
   /**
-   * Go on with what is followed, but under a new leader or epoch only where that leader waits for
-   * this broker.
+   * Keeps fetching the current partitions, but follows a new leader or leader epoch only if this
+   * broker is in the partition's ISR.
    */
   public void retire() {
     retired = true;
   }
 
   /**
-   * Stop following, and wait for that: records that were handed to a lane after its end would never
-   * be released. Before the logs are closed, and not on an event loop.
+   * Stops all fetchers and waits for them, because records passed to a stopped lane would never be
+   * released. Must be called before the logs are closed, and not on an event loop.
    */
   @Override
   public void close() {

@@ -5,23 +5,23 @@ import io.castellan.server.kafka.quota.WindowedRate;
 import io.castellan.server.lane.Clock;
 
 /**
- * How fast replicas may be filled that are not in sync, so that clients are not starved by it
- * (KIP-73): one for what leaders send, one for what followers ask for. Any thread.
+ * Limits the replication rate of out-of-sync replicas so that they do not starve clients (KIP-73).
+ * There is one instance for the leader side and one for the follower side. Thread-safe.
  *
- * <p>As in stock the rate is measured over the last windows, so that a throttle begins with as much
- * as all of them may have.
+ * <p>As in Apache Kafka, the rate is measured over the recent sample windows, so a new throttle
+ * allows an initial burst of their combined quota.
  */
 public final class ReplicationThrottle {
-  /** What an operator has set. */
+  /** The dynamic throttle config: the rate and the throttled replicas. */
   public interface Rules {
-    /** How many bytes a second there may be; {@link Long#MAX_VALUE} for any number. */
+    /** Returns the rate limit, or {@link Long#MAX_VALUE} if there is none. */
     long bytesPerSecond();
 
-    /** Whether this broker's replica of a partition is among those that are held back. */
+    /** Returns true if this broker's replica of the partition is in the throttled replicas list. */
     boolean concern(TopicPartition partition);
   }
 
-  /** Holds nothing back. */
+  /** A throttle with no limit. */
   public static final ReplicationThrottle NONE =
       new ReplicationThrottle(
           new Rules() {
@@ -44,6 +44,8 @@ public final class ReplicationThrottle {
   private final WindowedRate rate;
 
   /**
+   * Creates a throttle.
+   *
    * @param windows {@code replication.quota.window.num}
    * @param windowSeconds {@code replication.quota.window.size.seconds}
    */
@@ -53,14 +55,14 @@ public final class ReplicationThrottle {
     this.rate = new WindowedRate(windows, windowSeconds * 1000L, clock.monotonicMs());
   }
 
-  /** Whether there is a limit at all. */
+  /** Returns true if a rate limit is configured. */
   boolean isOn() {
     return rules.bytesPerSecond() < Long.MAX_VALUE;
   }
 
   /**
-   * Whether a partition gets nothing at the moment; to be asked only for replicas that are not in
-   * sync.
+   * Returns true if the partition is throttled and the quota is exceeded. Call this only for
+   * out-of-sync replicas.
    */
   public boolean holdsBack(TopicPartition partition) {
     long limit = rules.bytesPerSecond();
@@ -70,7 +72,7 @@ public final class ReplicationThrottle {
     return rate.perSecond(clock.monotonicMs()) > limit;
   }
 
-  /** Bytes of a partition have been sent, or have come. */
+  /** Counts bytes sent or received for a partition against the quota. */
   public void onBytes(TopicPartition partition, long bytes) {
     if (bytes > 0 && rules.bytesPerSecond() < Long.MAX_VALUE && rules.concern(partition)) {
       rate.add((double) bytes, clock.monotonicMs());

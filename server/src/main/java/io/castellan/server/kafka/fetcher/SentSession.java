@@ -14,27 +14,28 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * What a leader remembers of our fetches (KIP-227), so that a request names only what has changed
- * since the one before. No clock, no I/O: it makes the topics of a request and follows the answers.
+ * The follower's side of an incremental fetch session (KIP-227). It tracks what the leader has
+ * cached, so that each request lists only the partitions that changed. It has no clock and does no
+ * I/O.
  *
- * <p>A fetch costs as much as has changed, here too: of the thousands of partitions that follow one
- * leader, few are written to at a time.
+ * <p>The cost of building a request is proportional to the number of changed partitions, because
+ * few of the thousands fetched from one leader are written at a time.
  */
 final class SentSession {
   private static final int NO_SESSION = 0;
   private static final int FULL = 0;
 
   /**
-   * A partition as it is asked for.
+   * The fetch parameters of one partition.
    *
-   * @param topicId zero when it has none
+   * @param topicId the topic id, or zero if the topic has none
    */
   record Wanted(TopicPartition topicPartition, Uuid topicId, Fetch.Request.Partition partition) {}
 
   /**
-   * What a request says of its session and partitions.
+   * The session fields and partition lists of one Fetch request.
    *
-   * @param byId whether topics are named by their ids
+   * @param usesTopicIds whether topics are identified by id
    */
   record Part(
       int sessionId,
@@ -46,17 +47,17 @@ final class SentSession {
   private final Map<TopicPartition, Wanted> wanted = new LinkedHashMap<>();
   private final Map<TopicPartition, Wanted> remembered = new HashMap<>();
 
-  /** Where these two may differ. */
+  /** The partitions for which {@code current} and {@code sent} may differ. */
   private final Set<TopicPartition> changed = new LinkedHashSet<>();
 
-  /** How many of those that are wanted have no topic id. */
+  /** The number of partitions in {@code current} that have no topic id. */
   private int unidentified;
 
   private boolean rememberedById;
   private int id = NO_SESSION;
   private int epoch = FULL;
 
-  /** A partition is to be asked for like this from the next request on. */
+  /** Adds or updates a partition, starting with the next request. */
   void want(Wanted one) {
     leave(one.topicPartition());
     wanted.put(one.topicPartition(), one);
@@ -64,7 +65,7 @@ final class SentSession {
     unidentified += one.topicId().isZero() ? 1 : 0;
   }
 
-  /** A partition is not to be asked for. */
+  /** Removes a partition, starting with the next request. */
   void leave(TopicPartition partition) {
     Wanted before = wanted.remove(partition);
     if (before != null) {
@@ -73,20 +74,21 @@ final class SentSession {
     }
   }
 
-  /** Whether there is nothing to ask for. */
+  /** Returns true if there are no partitions to fetch. */
   boolean isEmpty() {
     return wanted.isEmpty();
   }
 
   /**
-   * The next request.
+   * Builds the session data for the next request.
    *
-   * @param byIdKnown whether its version may name topics by id: done when all of them have one
+   * @param topicIdsSupported whether the Fetch version supports topic ids; they are used only if
+   *     every topic has one
    */
   Part next(boolean byIdKnown) {
     boolean byId = byIdKnown && unidentified == 0;
     if (byId != rememberedById) {
-      epoch = FULL; // the way to name topics may not change within a session
+      epoch = FULL; // a session cannot switch between topic names and topic ids
     }
     List<Wanted> named = new ArrayList<>();
     List<Wanted> gone = new ArrayList<>();
@@ -101,7 +103,8 @@ final class SentSession {
         if (now != null && !now.equals(before)) {
           named.add(now);
         }
-        // By name the leader would forget the new topic with the old one (KIP-516).
+        // Without topic ids, forgetting a deleted topic would also remove its recreated successor
+        // (KIP-516).
         if (before != null && (now == null || (byId && !now.topicId().equals(before.topicId())))) {
           gone.add(before);
         }
@@ -121,10 +124,10 @@ final class SentSession {
             partition -> partition.topicPartition().partition()));
   }
 
-  /** How a request names a topic. */
+  /** Identifies a topic in a request, by either name or id. */
   private record Topic(String name, Uuid id) {}
 
-  /** Makes one of a topic's name, id and partitions. */
+  /** Creates a request's topic entry from a name, an id and partitions. */
   private interface TopicOf<T, P> {
     T of(String name, Uuid id, List<P> partitions);
   }
@@ -150,9 +153,9 @@ final class SentSession {
   }
 
   /**
-   * The answer.
+   * Updates the session from a Fetch response.
    *
-   * @return false if the leader does not know the session: the next request names everything
+   * @return false on a session error, in which case the next request is a full fetch
    */
   boolean onAnswer(ErrorCode error, int sessionId) {
     if (error != ErrorCode.NONE) {
@@ -168,7 +171,7 @@ final class SentSession {
     return true;
   }
 
-  /** No answer came: the next request ends the session and asks for another one. */
+  /** Handles a failed request: the next request closes this session and asks for a new one. */
   void onFailure() {
     reset(id);
   }

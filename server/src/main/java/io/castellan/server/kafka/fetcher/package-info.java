@@ -1,13 +1,13 @@
 /**
- * How partitions that follow get what their leaders have.
+ * Replica fetchers, which copy records from leaders to follower partitions.
  *
- * <p>The partition knows what it lacks, and works on its log on its own lane ({@link
- * io.castellan.server.kafka.partition.FollowerProxy}); a fetcher asks one leader on behalf of many
- * partitions, on an event loop. What the leader sends goes into the log byte for byte.
+ * <p>A follower partition decides what it needs next and changes its log on its own lane ({@link
+ * io.castellan.server.kafka.partition.FollowerProxy}). A fetcher runs on an event loop and sends
+ * requests to one leader for many partitions. Fetched batches are appended byte for byte.
  *
- * <p>What looks wrong and is right: nobody tells a fetcher that a partition follows it no more. It
- * asks each one before it asks the leader, and what an answer still brings for one that has gone is
- * dropped by the partition itself, which knows its epoch.
+ * <p>Partitions are not removed from a fetcher synchronously. The fetcher drops stale partitions
+ * before its next request, and a partition discards any response that belongs to an older leader
+ * epoch.
  */
 @NullMarked
 package io.castellan.server.kafka.fetcher;

@@ -1,13 +1,12 @@
 package io.castellan.server.kafka.log;
 
 /**
- * An aborted transaction in a segment, so that readers of committed records can skip what it wrote
- * (KIP-98).
+ * An aborted transaction, recorded so that read_committed consumers can skip its records (KIP-98).
  *
- * @param producerId whose it was
- * @param firstOffset its first record's
- * @param lastOffset its marker's
- * @param lastStableOffset the partition's, right after the transaction ended
+ * @param producerId the id of the transaction's producer
+ * @param firstOffset the offset of the transaction's first record
+ * @param lastOffset the offset of the abort marker
+ * @param lastStableOffset the partition's last stable offset right after the abort
  */
 public record AbortedTxn(
     long producerId, long firstOffset, long lastOffset, long lastStableOffset) {}

@@ -14,15 +14,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The aborted transactions of a segment in the order of their markers: its {@code .txnindex} file,
- * which exists only if there are any.
+ * A segment's {@code .txnindex} file: its aborted transactions in marker order. The file exists
+ * only if there is at least one.
  *
  * <pre>
  * version int16 = 0, producerId int64, firstOffset int64, lastOffset int64, lastStableOffset int64
  * </pre>
  *
- * <p>All of them are in memory: a transaction that aborts is rare. Owner: the partition's lane; any
- * thread may read {@link #all}, whose list never changes.
+ * <p>All entries are kept in memory because aborts are rare. Owned by the partition's lane; any
+ * thread may call {@link #all}, which returns an immutable list.
  */
 final class AbortedTxnIndex {
   static final int ENTRY_BYTES = 34;
@@ -31,7 +31,9 @@ final class AbortedTxnIndex {
   private volatile List<AbortedTxn> entries = List.of();
   private volatile Path path;
 
-  /** Begins with the entries, unless it is empty. What a reader may see is never written again. */
+  /**
+   * Backs {@code entries}, unless it is empty. A slot that readers can see is never overwritten.
+   */
   private AbortedTxn[] room = {};
 
   AbortedTxnIndex(Path path) {
@@ -39,9 +41,9 @@ final class AbortedTxnIndex {
   }
 
   /**
-   * Takes the entries that the file holds.
+   * Loads the entries from the file.
    *
-   * @return false if its content cannot be right
+   * @return false if the file is corrupt
    */
   boolean load() {
     try {
@@ -61,7 +63,8 @@ final class AbortedTxnIndex {
       }
       entries = List.copyOf(loaded);
       room = new AbortedTxn[0];
-      return !bytes.hasRemaining() && !loaded.isEmpty(); // the file is created with its first entry
+      // an empty file is invalid: it is created with its first entry
+      return !bytes.hasRemaining() && !loaded.isEmpty();
     } catch (NoSuchFileException e) {
       return true;
     } catch (IOException e) {
@@ -69,15 +72,15 @@ final class AbortedTxnIndex {
     }
   }
 
-  /** The transactions, in the order of their markers. */
+  /** Returns the aborted transactions in marker order. */
   List<AbortedTxn> all() {
     return entries;
   }
 
   /**
-   * Appends a transaction, to the file as well.
+   * Appends an aborted transaction to the file and to the in-memory list.
    *
-   * @return whether that has made the file
+   * @return true if this created the file
    */
   boolean append(AbortedTxn txn) {
     int count = entries.size();
@@ -106,7 +109,7 @@ final class AbortedTxnIndex {
     return count == 0;
   }
 
-  /** Drops the transactions whose markers lie at or above an offset. */
+  /** Removes the transactions whose abort markers are at or above the offset. */
   void truncateTo(long offset) {
     List<AbortedTxn> kept = entries.stream().filter(txn -> txn.lastOffset() < offset).toList();
     try {
@@ -124,7 +127,7 @@ final class AbortedTxnIndex {
     room = new AbortedTxn[0];
   }
 
-  /** Forces the file, if there is one. */
+  /** Fsyncs the file if it exists. */
   void force() {
     if (entries.isEmpty()) {
       return;
@@ -132,9 +135,9 @@ final class AbortedTxnIndex {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
       file.force(true);
     } catch (NoSuchFileException e) {
-      return; // renamed to be deleted since
+      return; // the file has since been renamed for deletion
     } catch (IOException e) {
-      throw StorageException.broken("force", path, e);
+      throw StorageException.broken("fsync", path, e);
     }
   }
 

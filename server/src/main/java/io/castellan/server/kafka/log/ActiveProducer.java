@@ -1,14 +1,13 @@
 package io.castellan.server.kafka.log;
 
 /**
- * What a log remembers of one producer, for people to look at (KIP-664).
+ * The state of one producer as reported by DescribeProducers (KIP-664).
  *
- * @param producerId its id
- * @param epoch its epoch
- * @param lastSequence its last record's sequence number, -1 if the log knows none
- * @param lastTimestamp when it was last heard of, in ms
- * @param coordinatorEpoch that of the coordinator that ended its last transaction, -1 if none did
- * @param txnFirstOffset where its open transaction begins, -1 if none is open
+ * @param lastSequence the sequence number of its last record, or -1 if unknown
+ * @param lastTimestamp the timestamp of its last write, in ms
+ * @param coordinatorEpoch the coordinator epoch of its last transaction marker, or -1 if there is
+ *     none
+ * @param txnFirstOffset the first offset of its open transaction, or -1 if there is none
  */
 public record ActiveProducer(
     long producerId,

@@ -1,19 +1,15 @@
 package io.castellan.server.kafka.log;
 
-/** Where records to be appended come from, which decides what is checked and what is assigned. */
+/** The source of an append, which determines what is validated and whether offsets are assigned. */
 public enum AppendOrigin {
-  /** A producer: everything is checked; offsets, leader epoch and timestamps are assigned. */
+  /** A producer. The batch is fully validated and gets offsets, a leader epoch and timestamps. */
   CLIENT,
   /**
-   * This broker's group or transaction coordinator: trusted with control batches and producer
-   * state; offsets are assigned.
+   * A coordinator, which is trusted with control batches and producer state. Offsets are assigned.
    */
   COORDINATOR,
-  /**
-   * A transaction coordinator whose markers carry an epoch above that of all records which they end
-   * (KIP-890).
-   */
+  /** A transaction coordinator that bumps the producer epoch with every marker (KIP-890). */
   RAISING_COORDINATOR,
-  /** The partition's leader: offsets and epochs stand already and are kept. */
+  /** The partition's leader. Offsets and leader epochs are already assigned and are kept. */
   REPLICATION
 }

@@ -6,16 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of an append, in the terms of a Produce answer.
+ * The result of an append, with the fields of a Produce response.
  *
- * @param error {@code NONE} if the records are in the log, now or since an earlier attempt
- * @param message what was wrong, null if nothing was
- * @param recordErrors which records were wrong, if it was single ones (KIP-467)
- * @param firstOffset the first record's offset, -1 if the records were refused
- * @param lastOffset the last record's offset, -1 if the records were refused
- * @param logAppendTimeMs when the leader appended them, -1 unless the topic keeps that time
- * @param logStartOffset the partition's first offset at the time
- * @param duplicate whether they were in the log already (KIP-98): the offsets are those of then
+ * @param error {@code NONE} if the records are in the log, from this or an earlier attempt
+ * @param message the error message, or null on success
+ * @param recordErrors the errors of individual records (KIP-467)
+ * @param firstOffset the first record's offset, or -1 if rejected
+ * @param lastOffset the last record's offset, or -1 if rejected
+ * @param logAppendTimeMs the append time, or -1 unless the topic uses LogAppendTime
+ * @param logStartOffset the log start offset at the time of the append
+ * @param duplicate whether the batch was a duplicate (KIP-98), in which case the offsets are those
+ *     of the original
  */
 public record AppendResult(
     ErrorCode error,
@@ -28,23 +29,20 @@ public record AppendResult(
     boolean duplicate) {
 
   /**
-   * A record that is wrong.
+   * An invalid record and its error message.
    *
-   * @param batchIndex its place in the batch, from 0
-   * @param message what is wrong with it
+   * @param batchIndex the record's zero-based index in the batch
    */
   public record RecordError(int batchIndex, String message) {}
 
-  /** Whether the records are in the log. */
+  /** Returns true if the records are in the log. */
   public boolean isAppended() {
     return error == ErrorCode.NONE;
   }
 
   /**
-   * The records are in this log, but not known to be in others. Who asked for that gets the error
-   * and, as from stock, where they are.
-   *
-   * @param why the replicas have not confirmed them
+   * Returns a result for records that were appended locally but not confirmed by the ISR. As in
+   * Apache Kafka, an acks=all producer gets both the error and the offsets.
    */
   public AppendResult unconfirmed(ErrorCode why, String text) {
     return new AppendResult(
@@ -90,7 +88,7 @@ public record AppendResult(
         error, message, recordErrors, -1, -1, RecordBatch.NO_TIMESTAMP, logStartOffset, false);
   }
 
-  /** Nothing was written, for a reason that concerns all of the records. */
+  /** Returns a result that rejects the whole append. Nothing was written. */
   public static AppendResult refused(ErrorCode error, String message, long logStartOffset) {
     return refused(error, message, List.of(), logStartOffset);
   }

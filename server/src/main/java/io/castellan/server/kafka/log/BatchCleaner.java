@@ -12,16 +12,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a compaction leaves of a batch of magic 2, and writes that.
+ * Compacts one batch of magic 2 and writes the records that are retained.
  *
- * <p>A record stays if it is the last of its key. If it is a tombstone, it stays until the horizon
- * of its batch has passed, which the first compaction that could have dropped it sets (KIP-534).
- * Records of aborted transactions go; a marker goes once nothing of its transaction is left, after
- * a horizon of its own. What stays keeps its offset, and the batch its range of offsets and
- * sequence numbers; a batch that says how far a living producer has come stays even without records
- * (KAFKA-4586 and KIP-98).
+ * <p>A record is retained if it is the latest for its key. A tombstone is retained until its
+ * batch's delete horizon, which is set by the first compaction that sees it (KIP-534). Records of
+ * aborted transactions are removed. A transaction marker is removed once no record of its
+ * transaction remains and its own delete horizon has passed. Retained records keep their offsets,
+ * and the batch keeps its offset and sequence ranges. The last batch of an active producer is
+ * retained even if it is empty (KAFKA-4586 and KIP-98).
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 final class BatchCleaner {
   private final OffsetMap map;
@@ -35,10 +35,11 @@ final class BatchCleaner {
   private boolean tombstones;
 
   /**
-   * @param producers the last records of all producers that the log remembers
-   * @param deleteRetentionMs how long from now on a tombstone is to stay, {@code
-   *     delete.retention.ms}
-   * @param maxRecordBytes the largest record that is held in memory
+   * Creates a compactor for one group of segments.
+   *
+   * @param producers the last record of each active producer, by producer id
+   * @param deleteRetentionMs {@code delete.retention.ms}
+   * @param maxRecordBytes the largest record to hold in memory
    */
   BatchCleaner(
       OffsetMap map,
@@ -51,17 +52,17 @@ final class BatchCleaner {
     this.transactions = transactions;
     this.producers = producers;
     this.nowMs = nowMs;
-    // An unlimited retention must not become a horizon in the past.
+    // Saturate, so that a very large delete.retention.ms does not overflow into the past.
     this.horizonMs =
         deleteRetentionMs > Long.MAX_VALUE - nowMs ? Long.MAX_VALUE : nowMs + deleteRetentionMs;
     this.reader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes);
   }
 
   /**
-   * Writes what stays of a batch.
+   * Writes the retained records of a batch.
    *
-   * @return how many records that are; 0 also if nothing at all was written
-   * @throws InvalidRecordException if the batch cannot be read: then it must not be lost
+   * @return the number of retained records; 0 if an empty batch or nothing was written
+   * @throws InvalidRecordException if the batch is corrupt, in which case it must not be dropped
    */
   int clean(RecordBatch batch, ByteBuf out) throws InvalidRecordException {
     boolean finished =
@@ -84,7 +85,7 @@ final class BatchCleaner {
     return count;
   }
 
-  /** Marks which records stay, and returns how many. */
+  /** Selects the records to retain and returns their count. */
   private int choose(RecordBatch batch) throws InvalidRecordException {
     kept.clear();
     tombstones = false;
@@ -107,11 +108,11 @@ final class BatchCleaner {
 
   private boolean stays(Record record, RecordBatch batch) {
     if (record.offset() > map.latestOffset()) {
-      return true; // the map was full before it came to this one
+      return true; // the offset map filled up before reaching this record
     }
     ByteBuf key = record.key();
     if (key == null) {
-      return false; // from before the topic was compacted: there is nothing that it could replace
+      return false; // a record without a key predates cleanup.policy=compact
     }
     return record.offset() >= map.get(key) && (record.valueSize() >= 0 || !isPast(batch));
   }
@@ -145,7 +146,7 @@ final class BatchCleaner {
     switch (batch.timestampType()) {
       case LOG_APPEND_TIME -> builder.logAppendTime(batch.maxTimestamp());
       case CREATE_TIME -> {
-        // The largest timestamp of what stays.
+        // The builder computes the max timestamp from the retained records.
       }
     }
     if (batch.isControl()) {
@@ -176,7 +177,8 @@ final class BatchCleaner {
   private static Compression codecOf(RecordBatch batch) {
     @Nullable Compression codec = batch.compression();
     if (codec == null) {
-      throw new IllegalStateException("batch was read in a codec that does not exist");
+      throw new IllegalStateException(
+          "Batch passed validation but has an unknown compression codec");
     }
     return codec;
   }

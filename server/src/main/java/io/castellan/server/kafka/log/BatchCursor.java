@@ -17,26 +17,22 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * Steps from batch to batch in a segment's file and reads their headers only, through a small
- * buffer.
+ * Iterates over the batches in a segment file, reading only their headers through a small buffer.
  *
- * <p>One per thread ({@link #ofThread}), and another one where the scan runs over other scans. Not
- * to be kept.
+ * <p>Each thread has one cursor for lookups ({@link #ofThread}) and one for recovery, so that a
+ * lookup can run during a recovery scan. Callers must not keep a reference to either.
  */
 final class BatchCursor {
-  /**
-   * As much as is read at a time: at the default index interval, what a lookup has to look at
-   * mostly fits.
-   */
+  /** The read size for lookups. At the default index interval, most lookups need one read. */
   private static final int WINDOW_BYTES = 4096;
 
   /**
-   * What a recovery reads at a time, since it needs every byte: few system calls, and as little as
-   * stays in the processor's own memory until its checksum is taken.
+   * The read size for recovery, which needs every byte: large enough for few system calls, small
+   * enough to stay in the CPU cache until the CRC is computed.
    */
   private static final int RECOVERY_BYTES = 256 * 1024;
 
-  /** The bytes of the checksums' read-ahead. */
+  /** The read size for computing the CRC of a batch that does not fit in the window. */
   private static final int CHECK_BYTES = 64 * 1024;
 
   private static final ThreadLocal<BatchCursor> OF_THREAD =
@@ -59,27 +55,30 @@ final class BatchCursor {
   private int size;
   private int headerAt;
 
-  @SuppressWarnings("NullAway.Init") // The channel is set by over(), the only way to begin.
+  @SuppressWarnings("NullAway.Init") // reset() sets the channel before any use.
   private BatchCursor(int windowBytes) {
     window = ByteBuffer.allocateDirect(windowBytes);
     view = Unpooled.wrappedBuffer(window);
   }
 
-  /** The calling thread's own cursor. */
+  /** Returns the calling thread's cursor for lookups. */
   static BatchCursor ofThread() {
     return OF_THREAD.get();
   }
 
-  /** The calling thread's cursor for whole segments, during which the other one may be used. */
+  /**
+   * Returns the calling thread's cursor for full segment scans, which is independent of its lookup
+   * cursor.
+   */
   static BatchCursor ofRecovery() {
     return OF_RECOVERY.get();
   }
 
   /**
-   * Begins a scan.
+   * Starts a new scan.
    *
-   * @param from the position of the first batch
-   * @param end the position after the last byte that counts
+   * @param from the file position of the first batch
+   * @param end the file position at which to stop, exclusive
    */
   BatchCursor over(Path file, FileChannel open, int from, int end) {
     path = file;
@@ -93,11 +92,10 @@ final class BatchCursor {
   }
 
   /**
-   * Moves to the next batch that is there completely.
+   * Advances to the next complete batch.
    *
-   * @return false at the end, or at a batch that the end cuts short
-   * @throws InvalidRecordException at an entry whose size or magic cannot be; names the position in
-   *     the file
+   * @return false at the end of the range or at a partial batch
+   * @throws InvalidRecordException if the size or magic is invalid; it carries the file position
    */
   boolean next() throws InvalidRecordException {
     position += size;
@@ -123,19 +121,19 @@ final class BatchCursor {
     return true;
   }
 
-  /** Where the batch begins in the file. */
+  /** Returns the file position of the current batch. */
   int position() {
     return position;
   }
 
   /**
-   * Where the batch ends; the end of what was read so far, once {@link #next} has returned false.
+   * Returns the file position after the current batch, or after the last complete batch once {@link
+   * #next} has returned false.
    */
   int end() {
     return position + size;
   }
 
-  /** The batch in bytes. */
   int sizeInBytes() {
     return size;
   }
@@ -144,13 +142,14 @@ final class BatchCursor {
     return view.getByte(headerAt + RecordBatch.MAGIC_OFFSET);
   }
 
-  /** The batch's header; nothing behind it may be touched. */
+  /** Returns the current batch. Only its header may be accessed. */
   RecordBatch batch() {
     return batch.wrap(view, headerAt);
   }
 
   /**
-   * The first offset; of a message set before magic 2 only its last is known, and that is returned.
+   * Returns the batch's base offset. Before magic 2 only the last offset is stored, so that is
+   * returned instead.
    */
   long baseOffset() {
     return view.getLong(headerAt);
@@ -166,7 +165,7 @@ final class BatchCursor {
         : batch().maxTimestamp();
   }
 
-  /** The epoch of the leader that appended it; -1 before magic 2. */
+  /** Returns the batch's partition leader epoch, or -1 before magic 2. */
   int leaderEpoch() {
     return magic() < RecordBatch.MAGIC
         ? RecordBatch.NO_LEADER_EPOCH
@@ -174,9 +173,9 @@ final class BatchCursor {
   }
 
   /**
-   * Reads all of the batch and checks its checksum.
+   * Reads the whole batch and verifies its CRC.
    *
-   * @throws InvalidRecordException if it is wrong; names the position in the file
+   * @throws InvalidRecordException on a mismatch; it carries the file position
    */
   void ensureValid() throws InvalidRecordException {
     boolean old = magic() < RecordBatch.MAGIC;
@@ -203,7 +202,7 @@ final class BatchCursor {
     }
   }
 
-  /** Reads the whole batch into a buffer of its own, on the heap, which needs no release. */
+  /** Reads the whole batch into a new heap buffer, which need not be released. */
   ByteBuf readWhole() {
     ByteBuffer whole = ByteBuffer.allocate(size);
     read(whole, position);
@@ -211,8 +210,8 @@ final class BatchCursor {
   }
 
   /**
-   * Makes sure that the window holds {@code count} bytes at a position, and returns where in the
-   * window they are.
+   * Loads {@code count} bytes at a file position into the window if necessary, and returns their
+   * index in the window.
    */
   private int see(int from, int count) {
     if (from < windowStart || from + count > windowStart + windowBytes) {
@@ -229,7 +228,7 @@ final class BatchCursor {
     try {
       while (into.hasRemaining()) {
         if (channel.read(into, from + (wanted - into.remaining())) < 0) {
-          throw new EOFException("end of file (expected: " + wanted + " bytes)");
+          throw new EOFException("unexpected end of file while reading " + wanted + " bytes)");
         }
       }
     } catch (IOException e) {

@@ -10,22 +10,21 @@ import io.castellan.kafka.protocol.record.Records;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Writes an append anew as one batch of magic 2: in another codec, with offsets that count from 0
- * without gaps, or from an older format.
+ * Rebuilds an append as a single batch of magic 2, in order to change its codec, make its offset
+ * deltas consecutive or up-convert an older format.
  */
 final class BatchRewriter {
   private BatchRewriter() {}
 
-  /** The largest record, expanded, that is held in memory to be written anew. */
+  /** Returns the size limit for a decompressed record that is held in memory during a rewrite. */
   static int maxRecordBytes(int storedBytes, LogConfig config) {
     return Math.min(
         config.conversion().maxDecompressedBytes(), Expansion.maxForRequest(storedBytes));
   }
 
   /**
-   * Writes the entries between a buffer's indices to the writer index of another. What comes out
-   * may be larger than the largest batch by no more than a record: then it has not been written to
-   * its end, and is of no use.
+   * Rewrites the readable bytes of {@code from} into {@code to}. Stops one record after the output
+   * exceeds {@code max.message.bytes}; the caller must reject such an incomplete batch.
    */
   static void rewrite(ByteBuf from, ByteBuf to, Compression codec, LogConfig config)
       throws InvalidRecordException {
@@ -37,7 +36,8 @@ final class BatchRewriter {
       while (entries.next()) {
         keepProducer(entries, builder);
         reader.open(entries);
-        // One record at least, though the header alone be too large: no batch is without any.
+        // Write at least one record even if the header alone exceeds the limit: a batch must not be
+        // empty.
         while ((builder.count() == 0 || builder.sizeInBytes() <= config.maxMessageBytes())
             && reader.next()) {
           builder.append(reader.record());

@@ -14,27 +14,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether what a producer or a coordinator has sent may be appended, and what must be
- * changed in it. Reads only; the answer is a {@link Verdict}.
+ * Validates the batches from a producer or coordinator before they are appended. It does not modify
+ * them; the {@link Verdict} says what the caller must do.
  *
- * <p>A batch is kept as it came wherever that is right: its codec is the topic's and its records
- * count their offsets from 0 without gaps. Otherwise the caller writes it anew, as it does with
- * message sets of magic 0 and 1, which {@link LegacyValidator} judges. Offsets, leader epoch and
- * timestamp are assigned in place either way, by the caller.
+ * <p>A batch is appended as received if it already uses the topic's codec and its offset deltas are
+ * consecutive from 0. Otherwise the caller rewrites it, as it does for message sets of magic 0 and
+ * 1, which {@link LegacyValidator} validates. In both cases the caller assigns offsets, leader
+ * epoch and timestamp in place.
  *
- * <p>Stateless apart from a reader that it reuses; one per thread.
+ * <p>There is one instance per thread, because it reuses a record reader.
  */
 final class BatchValidator {
   /**
-   * What is to become of records.
+   * The result of validating an append.
    *
-   * @param error {@code NONE} if they may be appended
-   * @param message what is wrong, null if nothing is
-   * @param recordErrors which records are wrong
-   * @param validBytes how many bytes of the buffer are whole batches
-   * @param batchCount how many batches those are
-   * @param maxTimestamp the largest timestamp of the records, where the leader has to find it out
-   * @param rewriteTo the codec in which the batch must be written anew, null if it can stay
+   * @param error {@code NONE} if the records may be appended
+   * @param message the error message, or null if they are valid
+   * @param recordErrors the errors of individual records
+   * @param validBytes the number of bytes in complete batches
+   * @param batchCount the number of complete batches
+   * @param maxTimestamp the largest record timestamp, if the leader has to compute it
+   * @param rewriteTo the codec to rewrite the batch with, or null to append it as received
    */
   record Verdict(
       ErrorCode error,
@@ -56,12 +56,11 @@ final class BatchValidator {
   private final Records records = new Records();
   private final RecordReader reader = new RecordReader(RecordReader.Depth.SHAPE, 0);
 
-  /** The calling thread's own. */
   static BatchValidator ofThread() {
     return OF_THREAD.get();
   }
 
-  /** Judges the readable bytes of a buffer. */
+  /** Validates the readable bytes of a buffer. */
   Verdict judge(ByteBuf buf, AppendOrigin origin, LogConfig config, long nowMs) {
     records.wrap(buf);
     Verdict verdict = null;
@@ -71,7 +70,9 @@ final class BatchValidator {
         batches++;
         if (origin == AppendOrigin.CLIENT && batches > 1) {
           return Verdict.refuse(
-              ErrorCode.INVALID_RECORD, "batches in one append: more than 1 (expected: exactly 1)");
+              ErrorCode.INVALID_RECORD,
+              "A produce request must contain exactly one record batch per partition, but has"
+                  + " more");
         }
         if (records.magic() != RecordBatch.MAGIC) {
           if (origin == AppendOrigin.CLIENT) {
@@ -100,7 +101,8 @@ final class BatchValidator {
     }
     if (verdict == null) {
       return Verdict.refuse(
-          ErrorCode.INVALID_RECORD, "batches in one append: none (expected: exactly 1)");
+          ErrorCode.INVALID_RECORD,
+          "A produce request must contain exactly one record batch per partition, but has none");
     }
     return new Verdict(
         ErrorCode.NONE,
@@ -150,7 +152,7 @@ final class BatchValidator {
     }
     if (origin == AppendOrigin.CLIENT && batch.isControl()) {
       return Verdict.refuse(
-          ErrorCode.INVALID_RECORD, "control batch from a client (expected: none)");
+          ErrorCode.INVALID_RECORD, "Clients are not allowed to write control batches");
     }
     if (origin == AppendOrigin.CLIENT && batch.hasProducerId() && batch.baseSequence() < 0) {
       return Verdict.refuse(
@@ -200,7 +202,7 @@ final class BatchValidator {
     Compression codec = batch.compression();
     if (codec == null) {
       throw new InvalidRecordException(
-          InvalidRecordException.Kind.INVALID, batch.index(), "compression codec of no known id");
+          InvalidRecordException.Kind.INVALID, batch.index(), "unknown compression codec id");
     }
     return codec;
   }

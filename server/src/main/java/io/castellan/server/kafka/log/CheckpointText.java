@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The text of stock's checkpoint files:
+ * Reads and writes the text format of Apache Kafka's checkpoint files.
  *
  * <pre>
- * 0          the version
- * 2          how many lines follow
+ * 0          version
+ * 2          number of entries
  * topic 0 17
  * topic 1 4
  * </pre>
@@ -31,15 +31,15 @@ final class CheckpointText {
   }
 
   /**
-   * Reads a file and splits its lines; there are none if there is no file.
+   * Reads a checkpoint file and splits each entry into fields. A missing file has no entries.
    *
-   * @param fields how many each line has
-   * @throws StorageException naming the file and what is wrong in it
+   * @param fields the expected number of fields per entry
+   * @throws StorageException if the file is malformed
    */
   static List<String[]> read(Checkpoint checkpoint, int fields) {
     String text = checkpoint.read();
-    // Stock makes each of these files empty, and leaves it so until there is something to write: a
-    // follower has no leader epoch before its first record.
+    // Apache Kafka creates these files empty and leaves them so until it has an entry to write. For
+    // example, a follower has no leader epoch before its first record.
     return text == null || text.isEmpty() ? List.of() : lines(text, fields, checkpoint.path());
   }
 
@@ -65,7 +65,12 @@ final class CheckpointText {
     }
     if (split.size() != count) {
       throw StorageException.corrupt(
-          path, "lines: " + split.size() + " (expected: " + count + " as it says itself)");
+          path,
+          "number of entries: "
+              + split.size()
+              + " (expected: "
+              + count
+              + ", the count in the file's header)");
     }
     return split;
   }
@@ -78,7 +83,7 @@ final class CheckpointText {
     }
   }
 
-  /** Returns the beginning of text from a damaged file, fit for a log line. */
+  /** Returns a short, printable prefix of text from a corrupt file, for use in a log line. */
   static String excerpt(String text) {
     return text.substring(0, Math.min(text.length(), 80)).replaceAll("[^ -~]", "?");
   }

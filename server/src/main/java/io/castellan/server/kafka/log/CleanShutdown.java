@@ -6,27 +6,33 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The file that says of a log directory that all its logs were closed in an orderly way. */
+/**
+ * The {@code .kafka_cleanshutdown} file, which records that all logs in a log directory were closed
+ * cleanly.
+ */
 final class CleanShutdown {
   private static final Logger log = LoggerFactory.getLogger(CleanShutdown.class);
 
   private static final String FILE = ".kafka_cleanshutdown";
 
   /**
-   * Stock 3.7 and later read a broker epoch here; ZooKeeper mode writes -1, older releases look at
-   * the name only.
+   * Apache Kafka 3.7 and later read a broker epoch here, which is -1 in ZooKeeper mode. Older
+   * releases only check that the file exists.
    */
   private static final String TEXT = "{\"version\":0,\"brokerEpoch\":-1}";
 
   /**
-   * Follows that text if records may be lacking and no controller has heard of it. In the same
-   * file, so that neither is there without the other, and that a stock broker takes away both.
+   * Appended to the content if records may have been lost and the controller has not been notified.
+   * Sharing the file makes the two flags atomic, and an Apache Kafka broker removes both together.
    */
   private static final String DOUBT = "\nrecords may be lacking\n";
 
   private CleanShutdown() {}
 
-  /** Apache Kafka before 3.7 leaves the file empty; later releases write JSON. */
+  /**
+   * Returns true if a valid clean shutdown file exists. Apache Kafka before 3.7 leaves it empty;
+   * later releases write JSON.
+   */
   static boolean isMarked(Path directory) {
     String text = file(directory).read();
     if (text != null && !text.isEmpty() && !text.startsWith("{")) {
@@ -38,13 +44,13 @@ final class CleanShutdown {
     return text != null;
   }
 
-  /** Whether it is marked, and records may be lacking all the same. */
+  /** Returns true if the file exists and carries the possible-data-loss flag. */
   static boolean isDoubted(Path directory) {
     String text = file(directory).read();
     return text != null && text.endsWith(DOUBT);
   }
 
-  /** On disk when this returns. */
+  /** Writes and fsyncs the file. */
   static void mark(Path directory, boolean doubted) {
     file(directory).write(doubted ? TEXT + DOUBT : TEXT);
   }

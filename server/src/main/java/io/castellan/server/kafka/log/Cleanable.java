@@ -4,17 +4,15 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.storage.StorageException;
 
 /**
- * What of a compacted log could be cleaned now, and how much it needs it.
+ * The range of a compacted log that can be cleaned now, and how urgently.
  *
- * @param firstDirtyOffset up to where it has been cleaned
- * @param firstUncleanableOffset where the segments begin that must be left alone: the active one,
- *     the one that the last stable offset lies in, those with records younger than {@code
- *     min.compaction.lag.ms}
- * @param cleanBytes the bytes of what has been cleaned
- * @param dirtyBytes the bytes of what could be cleaned
- * @param overdueMs by how much the oldest dirty record has passed {@code max.compaction.lag.ms}; 0
- *     if it has not
- * @param truncations how often the log had been cut by then
+ * @param firstDirtyOffset the first offset that has not been cleaned
+ * @param firstUncleanableOffset the base offset of the first segment that is active, contains the
+ *     last stable offset, or has records newer than {@code min.compaction.lag.ms}
+ * @param cleanBytes the size of the cleaned segments
+ * @param dirtyBytes the size of the cleanable segments
+ * @param overdueMs how far the oldest dirty record is past {@code max.compaction.lag.ms}, or 0
+ * @param truncationCount the log's truncation count when the range was computed
  */
 public record Cleanable(
     long firstDirtyOffset,
@@ -24,7 +22,7 @@ public record Cleanable(
     long overdueMs,
     int truncations) {
 
-  /** Looks at a log. Any thread. */
+  /** Computes the cleanable range of a log view. Thread-safe. */
   public static Cleanable of(LogView view, LogConfig config, long nowMs) {
     Segment[] segments = view.segments();
     long dirty = firstDirty(view);
@@ -32,7 +30,7 @@ public record Cleanable(
     if (config.minCompactionLagMs() > 0) {
       limit = Math.min(limit, firstTooYoung(view, dirty, nowMs - config.minCompactionLagMs()));
     }
-    // Segments are cleaned whole or not at all.
+    // A segment is cleaned entirely or not at all.
     int uncleanable = view.floorIndex(Math.max(dirty, limit));
     long firstUncleanable = segments[uncleanable].baseOffset();
     long clean = 0;
@@ -51,7 +49,9 @@ public record Cleanable(
         view.truncations());
   }
 
-  /** Where cleaning has to go on; from the start if what is remembered of it cannot be. */
+  /**
+   * Returns the cleaner checkpoint, or the log start offset if the checkpoint is outside the log.
+   */
   private static long firstDirty(LogView view) {
     long remembered = view.cleanedUntil();
     return remembered < view.logStartOffset() || remembered > view.logEndOffset()
@@ -59,7 +59,10 @@ public record Cleanable(
         : remembered;
   }
 
-  /** The base of the first closed dirty segment with a record younger than a time. */
+  /**
+   * Returns the base offset of the first closed dirty segment that has a record newer than the
+   * threshold.
+   */
   private static long firstTooYoung(LogView view, long dirty, long thanMs) {
     Segment[] segments = view.segments();
     for (int i = view.floorIndex(dirty); i < segments.length - 1; i++) {
@@ -84,7 +87,10 @@ public record Cleanable(
     return Math.max(0, until - oldest);
   }
 
-  /** The timestamp of a segment's first batch, -1 if it has none, or is being deleted. */
+  /**
+   * Returns the timestamp of a segment's first batch, or -1 if the segment is empty or being
+   * deleted.
+   */
   private static long firstTimestamp(Segment segment) {
     if (!segment.retain()) {
       return -1;
@@ -99,13 +105,15 @@ public record Cleanable(
     }
   }
 
-  /** How much of the log is dirty, from 0 to 1. */
+  /** Returns the dirty fraction of the log, from 0 to 1. */
   public double dirtyRatio() {
     long all = cleanBytes + dirtyBytes;
     return all == 0 ? 0 : (double) dirtyBytes / all;
   }
 
-  /** Whether the log needs to be cleaned. */
+  /**
+   * Returns true if {@code min.cleanable.dirty.ratio} or {@code max.compaction.lag.ms} is exceeded.
+   */
   public boolean isDue(LogConfig config) {
     return dirtyBytes > 0 && (overdueMs > 0 || dirtyRatio() > config.minCleanableDirtyRatio());
   }

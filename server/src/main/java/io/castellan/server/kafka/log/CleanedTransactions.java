@@ -13,14 +13,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Follows the transactions while a compaction reads a log in its order: which batches belong to one
- * that was aborted, and which markers have outlived all records of theirs.
+ * Tracks transactions while a compaction reads a log in offset order, to identify aborted batches
+ * and markers whose transaction has no records left.
  *
- * <p>Only what lies below the last stable offset is compacted, so every transaction that is met has
- * its marker further on. Used by one thread.
+ * <p>Only offsets below the last stable offset are compacted, so every transaction encountered has
+ * a marker later in the log. Not thread-safe.
  */
 final class CleanedTransactions {
-  /** An aborted transaction whose first offset has been passed. */
+  /** An aborted transaction whose first offset the scan has passed. */
   private static final class Aborting {
     final AbortedTxn txn;
     boolean hasRecords;
@@ -37,19 +37,21 @@ final class CleanedTransactions {
   private final Consumer<AbortedTxn> retained;
 
   /**
-   * @param retained told of the aborted transactions of which batches are left, in the order of
-   *     their markers
+   * Creates an empty tracker.
+   *
+   * @param onRetainedAbort receives, in marker order, each aborted transaction that still had
+   *     batches
    */
   CleanedTransactions(Consumer<AbortedTxn> retained) {
     this.retained = retained;
   }
 
-  /** Names aborted transactions before the reading comes to them; naming one twice is harmless. */
+  /** Adds aborted transactions before the scan reaches them. Duplicates are harmless. */
   void expect(List<AbortedTxn> aborted) {
     ahead.addAll(aborted);
   }
 
-  /** Takes note of a batch of data, and returns whether its transaction was aborted. */
+  /** Records a data batch and returns true if its transaction was aborted. */
   boolean onData(RecordBatch batch) {
     passTo(batch.lastOffset());
     if (!batch.isTransactional()) {
@@ -65,8 +67,8 @@ final class CleanedTransactions {
   }
 
   /**
-   * Takes note of a control batch, and returns whether nothing of its transaction was left for this
-   * reading to meet: then nobody needs the marker any more.
+   * Records a control batch and returns true if the marker can be discarded, because this scan saw
+   * no records of its transaction.
    */
   boolean onControl(RecordBatch batch) throws InvalidRecordException {
     passTo(batch.lastOffset());

@@ -6,16 +6,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * What one thread needs to compact logs, one after the other: the map of keys, buffers, the brake.
- * Costs little until it is used, and little again once a log is done.
+ * The resources that one cleaner thread uses to compact logs: the offset map, I/O buffers and the
+ * throttle. Memory is allocated on first use and released after each log.
  */
 public final class CleanerBench implements AutoCloseable {
   /**
-   * A thread's share of what {@code log.cleaner.*} allows to all of them.
+   * One cleaner thread's share of the {@code log.cleaner.*} memory limits.
    *
-   * @param mapBytes what the map of keys may take, of {@code log.cleaner.dedupe.buffer.size}
-   * @param mapLoadFactor how full it may get, {@code log.cleaner.io.buffer.load.factor}
-   * @param bufferBytes what is read or written at a time, of {@code log.cleaner.io.buffer.size}
+   * @param mapBytes its share of {@code log.cleaner.dedupe.buffer.size}
+   * @param mapLoadFactor {@code log.cleaner.io.buffer.load.factor}
+   * @param bufferBytes the size of each read or write, its share of {@code
+   *     log.cleaner.io.buffer.size}
    */
   public record Share(long mapBytes, double mapLoadFactor, int bufferBytes) {}
 
@@ -27,8 +28,11 @@ public final class CleanerBench implements AutoCloseable {
   private ByteBuf out = Unpooled.EMPTY_BUFFER;
 
   /**
-   * @param throttle told of bytes that were read or written, and returns when it is time for more
-   * @param stopping whether the work is to be given up
+   * Creates a workspace.
+   *
+   * @param throttle receives the number of bytes read or written, and blocks to enforce the rate
+   *     limit
+   * @param stopping returns true if the compaction must be aborted
    */
   public CleanerBench(Share share, IntConsumer throttle, BooleanSupplier stopping) {
     this.share = share;
@@ -38,7 +42,9 @@ public final class CleanerBench implements AutoCloseable {
     this.scan = new SegmentScan(share.bufferBytes, this::onBytes);
   }
 
-  /** Waits until more bytes may be moved; gives up if the broker is stopping. */
+  /**
+   * Blocks as the I/O rate limit requires, then aborts the compaction if the cleaner is stopping.
+   */
   void onBytes(int count) {
     throttle.accept(count);
     checkStopping();
@@ -58,7 +64,7 @@ public final class CleanerBench implements AutoCloseable {
     return scan;
   }
 
-  /** An empty buffer for what is to be written; {@link #isFull} says when. */
+  /** Returns the cleared write buffer, which should be written out once {@link #isFull} is true. */
   ByteBuf out() {
     if (out.capacity() == 0) {
       out = Unpooled.directBuffer(share.bufferBytes);
@@ -70,7 +76,7 @@ public final class CleanerBench implements AutoCloseable {
     return buffer.readableBytes() >= share.bufferBytes;
   }
 
-  /** Gives the memory back that the last log needed. */
+  /** Releases the memory used for the last log. */
   void clear() {
     map.clear();
     scan.close();

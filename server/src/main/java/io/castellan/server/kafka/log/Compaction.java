@@ -14,35 +14,37 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One pass of compaction over one log: what is dirty is read once to learn the last offset of each
- * key, then everything from the log's start to there is copied without the records that are
- * superseded, group of segments by group.
+ * One compaction pass over one log. It reads the dirty range to find the latest offset of each key,
+ * then copies the log up to that point without the superseded records, one group of segments at a
+ * time.
  *
- * <p>Runs off the log's lane, on a thread that may wait for disks, on the segments of one {@link
- * LogView}, each of which it holds only while it reads it. Nothing of the log changes until the
- * lane takes a {@link Cleaned} group in its sources' place ({@link PartitionLog#replace}), and that
- * only if the sources are still there: retention and truncation need not wait for a compaction.
+ * <p>Runs off the log's lane, on a thread that may block on disk. It reads the segments of one
+ * {@link LogView} and retains each only while reading it. The log is unchanged until its lane swaps
+ * a {@link Cleaned} group in ({@link PartitionLog#replace}), which succeeds only if the source
+ * segments are still part of the log. Retention and truncation therefore never wait for a
+ * compaction.
  */
 public final class Compaction implements AutoCloseable {
   /**
-   * A group of segments, and what takes their place.
+   * A group of source segments and the compacted segment that replaces them.
    *
-   * @param segment its files carry the suffix {@code .cleaned} still, and are on disk
-   * @param sources neighbours, in their order
-   * @param truncations how often the log had been cut when they were read
+   * @param segment the compacted segment; its files are fsynced and still have the {@code .cleaned}
+   *     suffix
+   * @param sources adjacent segments in offset order
+   * @param truncationCount the log's truncation count when the sources were read
    */
   public record Cleaned(Segment segment, List<Segment> sources, int truncations) {
-    /** The bytes before. */
+    /** Returns the size before compaction. */
     public long sourceBytes() {
       return sources.stream().mapToLong(Segment::sizeInBytes).sum();
     }
 
-    /** The bytes after. */
+    /** Returns the size after compaction. */
     public long bytes() {
       return segment.sizeInBytes();
     }
 
-    /** Deletes the output, which has not taken its sources' place. */
+    /** Deletes a compacted segment that was not swapped in. */
     public void discard() {
       segment.deleteFiles();
       segment.release();
@@ -74,12 +76,13 @@ public final class Compaction implements AutoCloseable {
   }
 
   /**
-   * Begins a pass: reads what is dirty. Takes as long as that takes.
+   * Starts a pass by building the offset map from the dirty range. Blocks on disk.
    *
-   * @param log whose directory and view are used only, which any thread may
-   * @param range what of it to clean
-   * @throws CompactionStoppedException if it is told to stop, or the log's segments go meanwhile
-   * @throws StorageException if a segment cannot be read or trusted
+   * @param log the log; only its thread-safe directory and view are used
+   * @param range the range to clean
+   * @throws CompactionStoppedException if the cleaner is stopping, or the log is truncated or loses
+   *     a segment meanwhile
+   * @throws StorageException if a segment is unreadable or corrupt
    */
   public static Compaction begin(
       PartitionLog log, LogConfig config, Cleanable range, CleanerBench bench, long nowMs) {
@@ -123,7 +126,10 @@ public final class Compaction implements AutoCloseable {
             config);
   }
 
-  /** Segments written at or before this time lose their tombstones of magic 0 and 1. */
+  /**
+   * Returns the delete horizon for magic 0 and 1: tombstones are removed from segments last
+   * modified at or before it.
+   */
   private long legacyHorizonMs(List<Segment> cleanable, long dirty) {
     long horizon = 0;
     for (Segment segment : cleanable) {
@@ -140,7 +146,7 @@ public final class Compaction implements AutoCloseable {
     }
   }
 
-  /** Takes the keys of a segment into the map; false if it has become full. */
+  /** Adds a segment's keys to the offset map. Returns false if the map fills up. */
   private boolean learnKeys(
       Segment segment, long from, long nextBase, CleanedTransactions reading) {
     OffsetMap map = bench.map();
@@ -166,12 +172,14 @@ public final class Compaction implements AutoCloseable {
     } finally {
       segment.release();
     }
-    // The offsets up to the next segment are known to be gone.
+    // Any offset gap before the next segment holds no records.
     map.advanceTo(nextBase - 1);
     return true;
   }
 
-  /** Whether the keys in a batch do not count: it is a marker, or was aborted. */
+  /**
+   * Returns true for control batches and aborted batches, whose keys do not enter the offset map.
+   */
   private static boolean isWithoutKeys(Records entry, CleanedTransactions reading)
       throws InvalidRecordException {
     if (entry.magic() < RecordBatch.MAGIC) {
@@ -185,17 +193,17 @@ public final class Compaction implements AutoCloseable {
     return reading.onData(batch);
   }
 
-  /** Whether groups are left. */
+  /** Returns true if more segment groups remain to be cleaned. */
   public boolean hasNext() {
     return nextGroup < groups.size();
   }
 
   /**
-   * Copies the next group.
+   * Compacts the next group of segments into a new segment.
    *
-   * @param producers what {@link PartitionLog#lastRecords} says by now
-   * @throws CompactionStoppedException if it is told to stop, or the group's segments have gone
-   * @throws StorageException if a segment cannot be read, trusted or written
+   * @param producers the current result of {@link PartitionLog#lastRecords}
+   * @throws CompactionStoppedException if the cleaner is stopping or a source segment was deleted
+   * @throws StorageException if a segment is corrupt or cannot be read or written
    */
   public Cleaned cleanNext(Map<Long, LastRecord> producers) {
     List<Segment> sources = groups.get(nextGroup++);
@@ -221,7 +229,7 @@ public final class Compaction implements AutoCloseable {
       retainedAborted.forEach(cleaned.txnIndex()::append);
       cleaned.seal();
       cleaned.forceSealed();
-      // What retention goes by where records have no time.
+      // Retention uses the modification time if the records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
       return new Cleaned(cleaned, sources, truncations());
@@ -276,7 +284,10 @@ public final class Compaction implements AutoCloseable {
     }
   }
 
-  /** A file that is gone though its segment is still part of the log is worth telling of. */
+  /**
+   * Returns the missing-file error if the segment is still part of the log. Otherwise the log
+   * deleted it, and the compaction is just aborted.
+   */
   private RuntimeException stoppedOrMissing(Segment segment, SegmentGoneException gone) {
     return Arrays.asList(log.view().segments()).contains(segment)
         ? gone
@@ -289,27 +300,29 @@ public final class Compaction implements AutoCloseable {
         segment.path(), scan.position(), String.valueOf(e.getMessage()));
   }
 
-  /** Up to where the log is clean once all groups have taken their sources' place. */
+  /** Returns the offset up to which the log is clean once all groups have been swapped in. */
   public long endOffset() {
     return endOffset;
   }
 
-  /** How often the log had been cut when its segments were read. */
+  /** Returns the log's truncation count when the pass started. */
   int truncations() {
     return view.truncations();
   }
 
-  /** Whether it is this log that is compacted, and not one that was in its place before. */
+  /**
+   * Returns true if this pass is for the given log instance, and not for an earlier log of the same
+   * partition.
+   */
   boolean isOf(PartitionLog other) {
     return log == other;
   }
 
-  /** Whose log it is. */
   public TopicPartition topicPartition() {
     return topicPartition;
   }
 
-  /** Leaves the bench to the next pass. */
+  /** Releases the workspace's memory for the next pass. */
   @Override
   public void close() {
     bench.clear();

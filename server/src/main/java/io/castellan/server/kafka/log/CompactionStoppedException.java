@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.log;
 
-/** A compaction was given up before its end, and may begin again. */
+/** Thrown when a compaction is aborted. The log can be compacted again later. */
 public final class CompactionStoppedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** It stopped. */
+  /** Creates the exception without a stack trace. */
   public CompactionStoppedException() {
-    super("compaction stopped", null, false, false);
+    super("Log cleaning was aborted", null, false, false);
   }
 }

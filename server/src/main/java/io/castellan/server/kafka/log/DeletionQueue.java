@@ -3,9 +3,9 @@ package io.castellan.server.kafka.log;
 import java.util.PriorityQueue;
 
 /**
- * Files that are out of use and go once their delay has passed ({@code file.delete.delay.ms}), so
- * that readers that have just found them come to their end. Owned by one lane. What is still queued
- * when the process ends carries a name by which the next start deletes it.
+ * Deletes unused files after {@code file.delete.delay.ms}, so that in-flight reads can finish.
+ * Owned by one lane. Queued files have already been renamed, so the next startup deletes any that
+ * remain.
  */
 public final class DeletionQueue {
   private record Deletion(long dueMs, Runnable action) {}
@@ -13,20 +13,20 @@ public final class DeletionQueue {
   private final PriorityQueue<Deletion> queue =
       new PriorityQueue<>((a, b) -> Long.compare(a.dueMs, b.dueMs));
 
-  /** An empty queue. */
+  /** Creates an empty queue. */
   public DeletionQueue() {}
 
-  /** Adds what is to be done at a time or later. */
+  /** Schedules a deletion to run at or after {@code dueMs}. */
   void add(long dueMs, Runnable action) {
     queue.add(new Deletion(dueMs, action));
   }
 
   /**
-   * Deletes what is due.
+   * Runs the deletions that are due.
    *
-   * @return how many things there were
-   * @throws io.castellan.server.storage.StorageException if a file cannot be deleted; the others
-   *     remain queued
+   * @return the number of deletions run
+   * @throws io.castellan.server.storage.StorageException if a file cannot be deleted; the other
+   *     deletions stay queued
    */
   public int run(long nowMs) {
     int count = 0;
@@ -38,7 +38,7 @@ public final class DeletionQueue {
     return count;
   }
 
-  /** How many things wait. */
+  /** Returns the number of pending deletions. */
   public int size() {
     return queue.size();
   }

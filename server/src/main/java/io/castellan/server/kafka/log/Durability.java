@@ -11,17 +11,19 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * How much of a log is on the disk, and the ways to have more of it there. Owned by the partition's
- * lane.
+ * Tracks how much of a log has been fsynced, and flushes the rest. Owned by the partition's lane.
  *
- * <p>The recovery point only ever moves over what is forced: the records, the indexes of closed
- * segments, the snapshots of producers, the leader epochs. A recovery that begins there finds
- * everything before it in the files, and everything after it in the batches.
+ * <p>Invariant: the recovery point advances only after the records, the indexes of closed segments,
+ * the producer snapshots and the leader epochs below it have been fsynced. Recovery can therefore
+ * trust those files below the recovery point and rebuild everything above it from the batches.
  */
 final class Durability {
   private static final Logger log = LoggerFactory.getLogger(Durability.class);
 
-  /** With so many of them a mark is as large as a hundredth of what is written between two. */
+  /**
+   * The recovery mark interval is extended once per this many producers, which keeps a mark at
+   * about 1% of the data written between marks.
+   */
   private static final int MANY_PRODUCERS = 300;
 
   private final Path directory;
@@ -32,7 +34,7 @@ final class Durability {
   private List<Path> unforcedSnapshots = new ArrayList<>();
   private boolean taskOut;
 
-  /** How far the log is on the disk once the task that is out is done. */
+  /** The recovery point to advance to when the in-flight flush task succeeds. */
   private long taskEnd;
 
   private boolean namesForced;
@@ -41,7 +43,7 @@ final class Durability {
   private int markedPosition;
   private boolean marksFail;
 
-  /** Whether the active segment's indexes have been put on file since they were last forced. */
+  /** Whether the active segment's indexes have been written since they were last fsynced. */
   private boolean indexesWritten;
 
   Durability(Path directory, LeaderEpochs epochs, long recoveryPoint) {
@@ -59,7 +61,7 @@ final class Durability {
     unflushedSinceMs = unflushedSinceMs < 0 ? nowMs : unflushedSinceMs;
   }
 
-  /** Files have been made, renamed or deleted: that is not on the disk yet. */
+  /** Records that files were created, renamed or deleted, so the directory needs an fsync. */
   void onNamesChanged() {
     namesForced = false;
   }
@@ -69,8 +71,8 @@ final class Durability {
   }
 
   /**
-   * Ends the active segment before the next one begins. Where all of it is on the disk no recovery
-   * will look at it: then the power must not bring back the unused room that is cut off.
+   * Seals the active segment before a roll. Recovery skips a fully flushed segment, so in that case
+   * the trimming of its preallocated space must be fsynced too, or a power loss could undo it.
    */
   void seal(Segment active, long endOffset, LogConfig config) {
     active.seal();
@@ -79,7 +81,7 @@ final class Durability {
     }
   }
 
-  /** The active segment's indexes are on file. */
+  /** Records that the active segment's indexes were written to their files. */
   void onSealed() {
     indexesWritten = true;
   }
@@ -88,14 +90,16 @@ final class Durability {
     RecoveryMark.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
-    taskEnd = Math.min(taskEnd, endOffset); // what comes there now is not what is being forced
-    namesForced = false; // or the power could bring segments back behind new records
+    // records appended after the truncation are not covered by the in-flight task
+    taskEnd = Math.min(taskEnd, endOffset);
+    // otherwise a power loss could resurrect deleted segments after new records
+    namesForced = false;
   }
 
   /**
-   * Lets a recovery after a kill begin here, unless it has no more than so much of the active
-   * segment to read. Nothing is forced for it, and nothing is broken if it cannot be written: the
-   * one before it still holds.
+   * Writes a recovery mark at the log end offset if the active segment has grown by more than
+   * {@code intervalBytes} since the last mark, and returns true if it did. Nothing is fsynced. A
+   * failure is harmless because the previous mark remains valid.
    */
   boolean mark(Segment active, long endOffset, ProducerStates producers, int mostBytes) {
     int from = active.baseOffset() == markedSegment ? markedPosition : 0;
@@ -104,7 +108,8 @@ final class Durability {
       return false;
     }
     markedSegment = active.baseOffset();
-    markedPosition = active.sizeInBytes(); // also if it fails: then not before it has grown again
+    // even on failure, so that the retry waits for another interval
+    markedPosition = active.sizeInBytes();
     try {
       active.indexes().saveUnended();
       new RecoveryMark(endOffset, epochs.before(endOffset), List.copyOf(producers.all()))
@@ -112,7 +117,10 @@ final class Durability {
       return true;
     } catch (StorageException failed) {
       log.atLevel(marksFail ? Level.DEBUG : Level.WARN)
-          .log("{}; after a kill more of the log is read", failed.getMessage());
+          .log(
+              "Failed to write the recovery mark; recovery after a crash will scan more of the log"
+                  + " reason={}",
+              failed.getMessage());
       marksFail = true;
       return false;
     }
@@ -123,7 +131,7 @@ final class Durability {
         || (unflushedSinceMs >= 0 && nowMs - unflushedSinceMs >= config.flushMs());
   }
 
-  /** Forces everything. */
+  /** Fsyncs the whole log and advances the recovery point to the log end offset. */
   void flush(Segment[] segments, long endOffset) {
     int active = segments.length - 1;
     for (int i = firstUnforced(segments); i < active; i++) {
@@ -134,7 +142,8 @@ final class Durability {
     unforcedSnapshots.clear();
     if (!namesForced) {
       forceNames(directory);
-      // Those of a new log come with its first record, and are forced after that.
+      // A new log creates its files with its first record, and the directory needs another fsync
+      // then.
       namesForced = segments[active].hasFiles();
     }
     epochs.writeIfDirty();
@@ -143,7 +152,10 @@ final class Durability {
     unflushedSinceMs = -1;
   }
 
-  /** Forces everything, the active segment's indexes too, unless all that is on the disk. */
+  /**
+   * Fsyncs the whole log, including the active segment's indexes, unless nothing has changed since
+   * the last flush.
+   */
   void end(Segment[] segments, long endOffset) {
     boolean written = indexesWritten || !unforcedSnapshots.isEmpty();
     if (recoveryPoint < endOffset || (written && endOffset > 0)) {
@@ -154,8 +166,8 @@ final class Durability {
   }
 
   /**
-   * A task that forces the closed segments which are not on the disk; null if there are none, or
-   * such a task is out.
+   * Returns a task that fsyncs the unflushed closed segments, or null if there are none or a task
+   * is already in flight.
    */
   @Nullable FlushTask pending(Segment[] segments) {
     long activeBase = segments[segments.length - 1].baseOffset();
@@ -176,8 +188,8 @@ final class Durability {
   }
 
   /**
-   * The segment that the recovery point lies in. Forcing begins with it: a power cut half-way then
-   * leaves the log's beginning, not its end.
+   * Returns the index of the segment that contains the recovery point. Flushing starts there and
+   * goes in offset order, so that a power loss midway leaves a prefix of the log.
    */
   private int firstUnforced(Segment[] segments) {
     int first = segments.length - 1;
@@ -187,7 +199,7 @@ final class Durability {
     return first;
   }
 
-  /** Forces the names of a partition's files, and that of its directory. */
+  /** Fsyncs the partition directory and its parent, which makes the file names durable. */
   static void forceNames(Path directory) {
     Directories.force(directory);
     Directories.forceParent(directory);

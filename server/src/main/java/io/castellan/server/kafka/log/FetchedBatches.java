@@ -5,15 +5,17 @@ import io.castellan.kafka.protocol.record.Records;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower has fetched, judged: checksums are right, offsets ascend and continue the log.
+ * The result of validating the batches that a follower fetched: CRCs must match, and offsets must
+ * ascend from the log end offset.
  *
- * <p>Where DeleteRecords has put the leader's start within a batch, that batch comes as a whole,
- * and is the first that a replica without records gets: it alone may begin before the log's end.
- * The replica's log begins with it, until its start follows the leader's.
+ * <p>If DeleteRecords moved the leader's log start offset into the middle of a batch, an empty
+ * replica receives that whole batch first. Only such a batch may start below the log end offset.
+ * The replica's log then starts at that batch until its log start offset catches up with the
+ * leader's.
  *
- * @param problem what is wrong, null if nothing is
- * @param validBytes how many bytes are whole batches
- * @param firstOffset the first batch's, -1 if there is none
+ * @param error the validation error, or null if the batches are valid
+ * @param validBytes the number of bytes in complete batches
+ * @param firstOffset the base offset of the first batch, or -1 if there is none
  * @param nextOffset the offset after the last batch
  */
 record FetchedBatches(@Nullable String problem, int validBytes, long firstOffset, long nextOffset) {
@@ -30,7 +32,7 @@ record FetchedBatches(@Nullable String problem, int validBytes, long firstOffset
         boolean spansStart = mayBeginBefore && first < 0 && last >= next;
         if ((base < next && !spansStart) || last < base) {
           return new FetchedBatches(
-              "offsets: " + base + " to " + last + " (expected: >= " + next + ", ascending)",
+              "batch offsets: " + base + " to " + last + " (expected: >= " + next + ", ascending)",
               0,
               -1,
               next);

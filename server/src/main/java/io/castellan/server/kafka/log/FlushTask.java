@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The forcing of closed segments to disk, which may take seconds: to be {@link #run} on any thread
- * that may wait, then handed back to the log by {@link PartitionLog#onFlushed}, on its lane,
- * whether it has succeeded or not.
+ * Fsyncs closed segments, which can take seconds. Call {@link #run} on a thread that may block,
+ * then pass the task to {@link PartitionLog#onFlushed} on the log's lane, whether or not it
+ * succeeded.
  */
 public final class FlushTask implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(FlushTask.class);
@@ -18,7 +18,7 @@ public final class FlushTask implements Runnable {
   private final List<Path> snapshots;
   private volatile boolean done;
 
-  /** A task for segments that have been retained for it. */
+  /** Creates a task that takes over one reference to each segment. */
   FlushTask(Path directory, List<Segment> segments, List<Path> snapshots) {
     this.directory = directory;
     this.segments = segments;
@@ -26,9 +26,9 @@ public final class FlushTask implements Runnable {
   }
 
   /**
-   * Forces everything, or gives up if one of the segments is deleted meanwhile.
+   * Fsyncs the segments, snapshots and directory. Stops early if a segment has been deleted.
    *
-   * @throws io.castellan.server.storage.StorageException naming the file that could not be
+   * @throws io.castellan.server.storage.StorageException if a file cannot be fsynced
    */
   @Override
   public void run() {
@@ -42,19 +42,19 @@ public final class FlushTask implements Runnable {
       Durability.forceNames(directory);
       done = true;
     } catch (SegmentGoneException deleted) {
-      // There is nothing to force of it any more; the next task forces what there is instead.
-      LOG.debug("segment deleted before it was forced directory={}", directory, deleted);
+      // The next flush task covers the segments that remain.
+      LOG.debug("Segment was deleted before it could be flushed directory={}", directory, deleted);
     } finally {
       segments.forEach(Segment::release);
     }
   }
 
-  /** Returns whether everything was forced. */
+  /** Returns true if everything was fsynced. */
   public boolean isDone() {
     return done;
   }
 
-  /** The snapshots that are to be forced. */
+  /** Returns the producer snapshots that this task fsyncs. */
   List<Path> snapshots() {
     return snapshots;
   }

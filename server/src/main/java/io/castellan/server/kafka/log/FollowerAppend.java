@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Takes what a leader has sent: offsets and epochs stand, a batch that is cut short is left away.
- * Owned by the partition's lane.
+ * Appends batches fetched from the leader, keeping their offsets and leader epochs and ignoring a
+ * trailing partial batch. Owned by the partition's lane.
  */
 final class FollowerAppend {
   private static final Logger LOG = LoggerFactory.getLogger(FollowerAppend.class);
@@ -20,15 +20,12 @@ final class FollowerAppend {
   private final LeaderAppend.Writer writer;
   private final Records records = new Records();
 
-  /**
-   * @param writer stages a run of batches
-   */
   FollowerAppend(PartitionLog log, LeaderAppend.Writer writer) {
     this.log = log;
     this.writer = writer;
   }
 
-  /** Judges the batches in a buffer and stages those that fit the log. */
+  /** Validates the batches in a buffer and stages the complete ones for writing. */
   AppendResult run(
       ByteBuf buffer, int segmentBytes, long logStartOffset, long logEndOffset, long nowMs) {
     int index = buffer.readerIndex();
@@ -42,7 +39,8 @@ final class FollowerAppend {
           .log(
               LOG,
               Level.INFO,
-              "Deleting the log to follow the leader, whose first batch begins earlier",
+              "Truncating the whole log because the leader's first batch starts below the local log"
+                  + " start offset",
               log.topicPartition(),
               "fromOffset={} untilOffset={} newStartOffset={}",
               logStartOffset,
@@ -54,7 +52,8 @@ final class FollowerAppend {
       if (fetched.validBytes() <= segmentBytes) {
         appendRun(buffer, index, fetched.validBytes(), logEndOffset, nowMs);
       } else {
-        // More than a segment may hold: batch by batch, each where it fits.
+        // The data exceeds segment.bytes, so stage one batch at a time and let the log roll between
+        // them.
         long next = logEndOffset;
         Records each = new Records().wrap(buffer, index, fetched.validBytes());
         while (each.next()) {
@@ -63,13 +62,14 @@ final class FollowerAppend {
       }
     } catch (InvalidRecordException e) {
       throw new IllegalStateException(
-          "batch changed while it was appended to " + log.topicPartition(), e);
+          "A validated batch became invalid while it was being appended to " + log.topicPartition(),
+          e);
     }
     return AppendResult.appended(
         fetched.firstOffset(), fetched.nextOffset() - 1, RecordBatch.NO_TIMESTAMP, logStartOffset);
   }
 
-  /** Returns the offset after the run. */
+  /** Stages consecutive batches and returns the offset after the last one. */
   private long appendRun(ByteBuf buffer, int index, int length, long from, long nowMs)
       throws InvalidRecordException {
     long next = from;

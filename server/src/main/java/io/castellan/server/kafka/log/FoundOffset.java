@@ -1,10 +1,9 @@
 package io.castellan.server.kafka.log;
 
 /**
- * A record that a search by time has found.
+ * The result of an offset lookup by timestamp.
  *
- * @param timestamp its timestamp in ms; -1 where only an offset was asked for
- * @param offset its offset
- * @param leaderEpoch the epoch of the leader that appended it, -1 if unknown
+ * @param timestamp the record's timestamp in ms, or -1 if only an offset was requested
+ * @param leaderEpoch the leader epoch of the record's batch, or -1 if unknown
  */
 public record FoundOffset(long timestamp, long offset, int leaderEpoch) {}

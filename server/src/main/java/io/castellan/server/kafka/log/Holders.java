@@ -3,10 +3,11 @@ package io.castellan.server.kafka.log;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts who holds a {@link Segment}: at first its owner alone. Any thread.
+ * The reference count of a {@link Segment}, initially 1 for the owning log. Thread-safe.
  *
- * <p>One holder is not always the owner: a reader may outlast it. So the word that counts also
- * tells whether the owner has gone, and {@link #exclude} sees both at once.
+ * <p>A count of 1 does not imply that the owner holds the reference, because a reader can outlive
+ * it. The same atomic word therefore has an owner-released bit, so that {@link #exclude} checks
+ * both at once.
  */
 final class Holders {
   private static final int EXCLUSIVE = Integer.MIN_VALUE;
@@ -15,7 +16,7 @@ final class Holders {
 
   private final AtomicInteger state = new AtomicInteger(1);
 
-  /** One more; false if the last one has let go already. */
+  /** Adds a reference. Returns false if the count has already reached zero. */
   boolean retain() {
     while (true) {
       int seen = awaitShared();
@@ -27,7 +28,7 @@ final class Holders {
     }
   }
 
-  /** One less; returns how many are left, and -1 if there was none. */
+  /** Removes a reference. Returns the remaining count, or -1 if it was already zero. */
   int release() {
     while (true) {
       int seen = awaitShared();
@@ -37,7 +38,9 @@ final class Holders {
     }
   }
 
-  /** The owner is about to let go: {@link #exclude} fails from now on. */
+  /**
+   * Records that the owner is about to release its reference. {@link #exclude} fails from now on.
+   */
   void disown() {
     int seen;
     do {
@@ -45,13 +48,16 @@ final class Holders {
     } while (!state.compareAndSet(seen, seen | DISOWNED));
   }
 
-  /** Whether the last one has let go. */
+  /** Returns true if all references have been released. */
   boolean isEmpty() {
     int seen = state.get();
     return seen != EXCLUSIVE && (seen & COUNT) == 0;
   }
 
-  /** If the owner is the only holder, all others spin until {@link #admit}: for microseconds. */
+  /**
+   * Takes exclusive access if the owner holds the only reference. Other threads spin until {@link
+   * #admit}, so it must be held only for microseconds.
+   */
   boolean exclude() {
     return state.compareAndSet(1, EXCLUSIVE);
   }

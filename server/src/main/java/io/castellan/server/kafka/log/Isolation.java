@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.log;
 
-/** How far a reader may look. */
+/** The upper offset bound of a read. */
 public enum Isolation {
-  /** To the end: followers. */
+  /** Up to the log end offset, for followers. */
   LOG_END,
-  /** To the high watermark: consumers, {@code read_uncommitted}. */
+  /** Up to the high watermark, for {@code read_uncommitted} consumers. */
   HIGH_WATERMARK,
-  /** To the last stable offset: consumers, {@code read_committed} (KIP-98). */
+  /** Up to the last stable offset, for {@code read_committed} consumers (KIP-98). */
   COMMITTED
 }

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.Records;
 import io.netty.buffer.ByteBuf;
 
-/** Takes the keys of batches into the map of a compaction. Used by one thread. */
+/** Adds the record keys of batches to a compaction's offset map. Not thread-safe. */
 final class KeyReader {
   private final EntryReader reader;
 
@@ -15,9 +15,9 @@ final class KeyReader {
   }
 
   /**
-   * Takes the keys of a batch from an offset on.
+   * Adds the keys of a batch's records at or above an offset.
    *
-   * @return false if the map has become full before the batch's end
+   * @return false if the map filled up before the end of the batch
    */
   boolean learn(Records entry, long from, OffsetMap map) throws InvalidRecordException {
     try (reader) {

@@ -1,9 +1,10 @@
 package io.castellan.server.kafka.log;
 
 /**
- * The last thing that a producer has done, which must be found in the log again after a restart.
+ * A producer's last write, which compaction must preserve so that producer state can be rebuilt
+ * from the log.
  *
- * @param lastDataOffset its last record's offset, -1 if the log knows none
- * @param epoch its epoch
+ * @param lastDataOffset the offset of its last data record, or -1 if unknown
+ * @param epoch the producer epoch
  */
 public record LastRecord(long lastDataOffset, short epoch) {}

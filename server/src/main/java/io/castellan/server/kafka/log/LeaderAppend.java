@@ -12,17 +12,17 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes what a producer or a coordinator has sent as far as the file: judges it, writes it anew
- * where it cannot stay as it is, checks its producer's sequence, assigns offsets, epoch and
- * timestamp in place. Owned by the partition's lane.
+ * Appends records from a producer or coordinator on the leader. It validates the batch, rewrites it
+ * if necessary, checks the producer sequence, and assigns offsets, leader epoch and timestamp in
+ * place. Owned by the partition's lane.
  */
 final class LeaderAppend {
   /**
-   * What an append goes by.
+   * The parameters of one append.
    *
-   * @param guard comes with a client's transactional batch; null when it may begin a transaction
-   *     unasked
-   * @param leaderEpoch the epoch of this broker's leadership
+   * @param guard the verification guard of a client's transactional batch, or null if the
+   *     transaction needs no verification
+   * @param leaderEpoch this broker's current leader epoch
    */
   record Terms(
       LogConfig config,
@@ -33,13 +33,13 @@ final class LeaderAppend {
       long logEndOffset,
       long nowMs) {}
 
-  /** Where batches go that are ready. */
+  /** Receives validated batches for writing. */
   interface Writer {
     /**
-     * Takes them; they are written later, and retained until then.
+     * Retains the batches until they are written with the next group write.
      *
-     * @param nextOffset the offset after the last of them
-     * @param largest their largest timestamp
+     * @param nextOffset the offset after the last batch
+     * @param largest the largest timestamp in the batches, with its offset
      */
     void stage(ByteBuf batches, long nextOffset, TimestampOffset largest, long nowMs);
   }
@@ -55,7 +55,7 @@ final class LeaderAppend {
     this.writer = writer;
   }
 
-  /** Appends the readable bytes of a buffer, as {@link PartitionLog#append} says. */
+  /** Appends the readable bytes of a buffer; see {@link PartitionLog#append}. */
   AppendResult run(ByteBuf buffer, Terms terms) {
     try {
       return validateAndAppend(buffer, terms);
@@ -90,7 +90,7 @@ final class LeaderAppend {
     }
   }
 
-  /** Returns why the batch cannot be had as it must be; null if it is ready. */
+  /** Rewrites the batch with the target codec. Returns the rejection, or null on success. */
   private static @Nullable AppendResult writeAnew(
       ByteBuf buffer,
       ByteBuf anew,
@@ -106,8 +106,8 @@ final class LeaderAppend {
           ErrorCode.INVALID_RECORD, String.valueOf(e.getMessage()), terms.logStartOffset);
     } catch (OutOfMemoryError takenByOthers) {
       return AppendResult.refused(
-          ErrorCode.KAFKA_STORAGE_ERROR, // which clients try again after
-          "no memory to write " + bytes + " bytes anew as " + codec.codecName(),
+          ErrorCode.KAFKA_STORAGE_ERROR, // a retriable error for clients
+          "Not enough memory to recompress " + bytes + " bytes as " + codec.codecName(),
           terms.logStartOffset);
     }
     int maxMessageBytes = terms.config.maxMessageBytes();
@@ -115,7 +115,7 @@ final class LeaderAppend {
         ? null
         : AppendResult.refused(
             ErrorCode.MESSAGE_TOO_LARGE,
-            "batch size as "
+            "batch size after recompression as "
                 + codec.codecName()
                 + ": "
                 + anew.readableBytes()
@@ -178,7 +178,10 @@ final class LeaderAppend {
         terms.logStartOffset);
   }
 
-  /** What begins or ends a transaction here; most batches are in the middle of one. */
+  /**
+   * Verifies a batch that starts a transaction on this partition and tracks markers. Batches within
+   * an open transaction pass unchecked.
+   */
   private ProducerStates.@Nullable Refusal checkTransaction(RecordBatch batch, Terms terms) {
     if (batch.isControl()) {
       guards.onMarker(batch, terms.origin);
@@ -204,7 +207,7 @@ final class LeaderAppend {
     }
   }
 
-  /** The reply of the first attempt, as far as it is still known. */
+  /** Returns the result of the original append, reconstructed from the producer state. */
   private static AppendResult duplicate(ProducerState.Batch earlier, Terms terms) {
     long appendTime =
         terms.config.isLogAppendTime() ? earlier.timestamp() : RecordBatch.NO_TIMESTAMP;

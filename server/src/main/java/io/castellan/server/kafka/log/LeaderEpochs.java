@@ -11,27 +11,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which leader epochs have written which part of a log (KIP-101, KIP-279): the file {@code
+ * The start offset of each leader epoch in a log (KIP-101, KIP-279), stored in {@code
  * leader-epoch-checkpoint}. Owned by the partition's lane.
  */
 public final class LeaderEpochs {
   private static final Logger log = LoggerFactory.getLogger(LeaderEpochs.class);
 
-  /** The file's name. */
+  /** The name of the checkpoint file. */
   public static final String FILE = "leader-epoch-checkpoint";
 
-  /** An epoch that is not known. */
+  /** Denotes an unknown leader epoch. */
   public static final int UNDEFINED_EPOCH = -1;
 
-  /** An offset that is not known. */
+  /** Denotes an unknown offset. */
   public static final long UNDEFINED_OFFSET = -1;
 
-  /**
-   * An epoch and the offset of the first record that was written under it.
-   *
-   * @param epoch the leader's epoch
-   * @param startOffset the first record's offset
-   */
+  /** A leader epoch and the offset of the first record written in it. */
   public record Entry(int epoch, long startOffset) {}
 
   private final Checkpoint checkpoint;
@@ -43,7 +38,10 @@ public final class LeaderEpochs {
     this.entries = List.copyOf(entries);
   }
 
-  /** Reads the file of a partition's directory; a missing or damaged one is empty. */
+  /**
+   * Loads the checkpoint from a partition directory. A missing or corrupt file yields an empty
+   * cache.
+   */
   static LeaderEpochs open(Path directory) {
     Checkpoint checkpoint = new Checkpoint(directory.resolve(FILE));
     try {
@@ -61,8 +59,8 @@ public final class LeaderEpochs {
   }
 
   /**
-   * Rebuilds the entries from the batch headers. A segment is skipped if the next one begins in the
-   * epoch in which it begins itself.
+   * Rebuilds the entries from the batch headers. A segment is not scanned beyond the first batch
+   * that has the next segment's first epoch.
    */
   void rebuild(List<Segment> segments) {
     clear();
@@ -92,12 +90,12 @@ public final class LeaderEpochs {
     }
   }
 
-  /** Has the file written again if someone has deleted it. */
+  /** Schedules the checkpoint to be rewritten if its file has been deleted externally. */
   void checkFile() {
     dirty |= !entries.isEmpty() && Files.notExists(checkpoint.path());
   }
 
-  /** Those of a log without records, in a directory without the file. */
+  /** Returns an empty cache for a new log, without reading the directory. */
   static LeaderEpochs none(Path directory) {
     return new LeaderEpochs(new Checkpoint(directory.resolve(FILE)), List.of());
   }
@@ -117,21 +115,21 @@ public final class LeaderEpochs {
     return entries;
   }
 
-  /** The entries, ascending; a list that never changes, to be handed to readers. */
+  /** Returns an immutable list of the entries in ascending order. */
   public List<Entry> entries() {
     return entries;
   }
 
-  /** The newest epoch, or {@link #UNDEFINED_EPOCH}. */
+  /** Returns the latest epoch, or {@link #UNDEFINED_EPOCH}. */
   public int latestEpoch() {
     return entries.isEmpty() ? UNDEFINED_EPOCH : entries.get(entries.size() - 1).epoch;
   }
 
   /**
-   * Takes note of an epoch, if it is newer than those known. Entries that claim to begin at or
-   * after its start have left no record and go. Not written yet: an epoch counts once it has
-   * records, those say which epoch they are of, and {@link #writeIfDirty} comes before the recovery
-   * point passes them.
+   * Adds an epoch if it is newer than the latest, removing entries that start at or after its start
+   * offset and so have no records. The file is not written yet. This is safe because recovery can
+   * rebuild epochs from the batches, and {@link #writeIfDirty} runs before the recovery point
+   * passes them.
    */
   void assign(int epoch, long startOffset) {
     if (epoch < 0 || epoch <= latestEpoch()) {
@@ -144,12 +142,11 @@ public final class LeaderEpochs {
   }
 
   /**
-   * The end of an epoch, as a follower asks for it (KIP-101): the largest known epoch at or below
-   * the one asked for, and the offset at which the next larger one begins.
+   * Returns the result of an OffsetForLeaderEpoch lookup (KIP-101): the largest known epoch at or
+   * below the requested one, and the start offset of the next larger epoch.
    *
-   * @param entries those of the log
-   * @param logEndOffset the end of the newest epoch
-   * @return epoch -1 and offset -1 if there is no answer
+   * @param logEndOffset the end offset of the latest epoch
+   * @return epoch -1 and offset -1 if the requested epoch is undefined or newer than the latest
    */
   static Entry endOffsetFor(List<Entry> entries, int epoch, long logEndOffset) {
     int latest = entries.isEmpty() ? UNDEFINED_EPOCH : entries.get(entries.size() - 1).epoch;
@@ -163,13 +160,13 @@ public final class LeaderEpochs {
     for (int i = 0; i < entries.size() && entries.get(i).epoch <= epoch; i++) {
       floor = i;
     }
-    // Older than everything that is known: its end is where the oldest known one begins.
+    // An epoch older than all known epochs ends at the start offset of the oldest known one.
     return floor < 0
         ? new Entry(epoch, entries.get(0).startOffset)
         : new Entry(entries.get(floor).epoch, entries.get(floor + 1).startOffset);
   }
 
-  /** The epoch that wrote an offset, or {@link #UNDEFINED_EPOCH}. */
+  /** Returns the leader epoch that contains an offset, or {@link #UNDEFINED_EPOCH}. */
   static int epochOf(List<Entry> entries, long offset) {
     int epoch = UNDEFINED_EPOCH;
     for (Entry entry : entries) {
@@ -181,7 +178,7 @@ public final class LeaderEpochs {
     return epoch;
   }
 
-  /** The log has been cut: epochs that begin at or after its new end have left nothing. */
+  /** Removes the epochs that start at or after the new log end offset. */
   void truncateFromEnd(long endOffset) {
     List<Entry> kept = before(endOffset);
     dirty |= kept.size() < entries.size();
@@ -189,8 +186,8 @@ public final class LeaderEpochs {
   }
 
   /**
-   * The log begins later: the epoch that its first offset belongs to begins there, older ones are
-   * gone.
+   * Removes the epochs that end before the new log start offset, and moves the start of the epoch
+   * that contains it.
    */
   void truncateFromStart(long startOffset) {
     int kept = -1;
@@ -206,24 +203,24 @@ public final class LeaderEpochs {
     dirty = true;
   }
 
-  /** The epochs of the records before an offset. */
+  /** Returns the entries that start before an offset. */
   List<Entry> before(long offset) {
     return entries.stream().filter(entry -> entry.startOffset < offset).toList();
   }
 
-  /** Takes what was known when the log ended at an offset. */
+  /** Replaces the entries with those saved in a recovery mark. */
   void restore(List<Entry> known) {
     entries = List.copyOf(known);
     dirty = true;
   }
 
-  /** Forgets everything. */
+  /** Removes all entries. */
   void clear() {
     dirty |= !entries.isEmpty();
     entries = List.of();
   }
 
-  /** Writes the file if it is behind. */
+  /** Writes the checkpoint file if the entries have changed since the last write. */
   void writeIfDirty() {
     if (dirty) {
       write();

@@ -12,20 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a message set of magic 0 or 1, as producers before 0.11 send it, may be appended.
- * Its messages become one batch of magic 2, whatever their number, as with stock since 3.0.
+ * Validates a message set of magic 0 or 1, as sent by producers before Kafka 0.11. The whole set is
+ * then up-converted to one batch of magic 2, as in Apache Kafka since 3.0.
  *
- * <p>A set is either any number of plain messages or one wrapper. Offsets in it are of no
- * importance: librdkafka and others sent wrong ones, and all are assigned anew.
+ * <p>A set is either any number of uncompressed messages or one compressed wrapper message. Its
+ * offsets are ignored and reassigned, because librdkafka and other clients sent incorrect ones.
  */
 final class LegacyValidator {
   private LegacyValidator() {}
 
   /**
-   * Judges all entries of an iteration that stands before its first one.
+   * Validates all entries of an iterator that is positioned before its first entry.
    *
-   * @param maxRecordBytes the largest message inside a wrapper, expanded
-   * @throws InvalidRecordException at bytes that are no entry
+   * @param maxRecordBytes the largest decompressed message allowed inside a wrapper
+   * @throws InvalidRecordException if the bytes are not a valid entry
    */
   static BatchValidator.Verdict judge(
       Records entries, int maxRecordBytes, LogConfig config, long nowMs)
@@ -50,7 +50,9 @@ final class LegacyValidator {
         if (count > 1 && sent != Compression.NONE) {
           return BatchValidator.Verdict.refuse(
               ErrorCode.INVALID_RECORD,
-              "entries beside a compressed set: " + (count - 1) + " (expected: none)");
+              "extra messages alongside a compressed message set: "
+                  + (count - 1)
+                  + " (expected: none)");
         }
         TimestampType claimed = entry.timestampType();
         for (reader.open(entry); reader.next(); index++) {
@@ -60,7 +62,8 @@ final class LegacyValidator {
     }
     if (count == 0) {
       return BatchValidator.Verdict.refuse(
-          ErrorCode.INVALID_RECORD, "messages in one append: none (expected: one at least)");
+          ErrorCode.INVALID_RECORD,
+          "The message set is empty; it must contain at least one message");
     }
     BatchValidator.Verdict refused = checks.refusal();
     return refused != null
@@ -80,7 +83,9 @@ final class LegacyValidator {
     if (entries.magic() >= RecordBatch.MAGIC) {
       return BatchValidator.Verdict.refuse(
           ErrorCode.INVALID_RECORD,
-          "magic: " + entries.magic() + " after messages of an older one (expected: 0 or 1)");
+          "magic: "
+              + entries.magic()
+              + " in a message set that starts with an older format (expected: 0 or 1)");
     }
     if (entries.sizeInBytes() > config.maxMessageBytes()) {
       return BatchValidator.Verdict.refuse(

@@ -6,36 +6,34 @@ import io.castellan.server.config.RecordConversion;
 import io.castellan.server.config.TopicConfig;
 
 /**
- * What a log needs to know of its topic's configuration. Immutable; a change replaces it.
+ * The topic config that applies to a log. Immutable; a config change replaces the instance.
  *
- * @param cleanupDelete whether old segments are deleted by age and size ({@code cleanup.policy}
- *     contains {@code delete})
- * @param cleanupCompact whether the log is compacted, so that every record needs a key ({@code
- *     cleanup.policy} contains {@code compact})
- * @param deleteRetentionMs how long a tombstone stays after the compaction that could drop it
- * @param minCleanableDirtyRatio how much of a compacted log must be dirty before it is compacted
- * @param minCompactionLagMs how old records must be before they are compacted
- * @param maxCompactionLagMs how old records may become before they are compacted
- * @param compressionType the codec in which the log keeps batches, {@code producer} for whichever
- *     they came in
- * @param segmentBytes a segment is closed before it would grow larger than this
- * @param segmentMs a segment is closed when its first record is older than this
- * @param segmentJitterMs up to this much is taken off {@code segmentMs} at random, so that
+ * @param cleanupDelete whether {@code cleanup.policy} contains {@code delete}
+ * @param cleanupCompact whether {@code cleanup.policy} contains {@code compact}, so that every
+ *     record needs a key
+ * @param deleteRetentionMs how long a tombstone is retained after the first compaction that sees it
+ * @param minCleanableDirtyRatio the dirty ratio above which the log is compacted
+ * @param minCompactionLagMs the minimum age of a record before it is compacted
+ * @param maxCompactionLagMs the record age after which compaction is due
+ * @param compressionType the codec for stored batches; {@code producer} keeps the producer's codec
+ * @param segmentBytes the maximum segment size
+ * @param segmentMs the age of its first record at which a segment rolls
+ * @param segmentJitterMs the maximum random amount subtracted from {@code segmentMs}, so that
  *     partitions do not all roll at once
- * @param segmentIndexBytes the largest size of an index file; a full one closes its segment
- * @param indexIntervalBytes how many bytes of log lie between two index entries at least
- * @param maxMessageBytes the largest batch, compressed
- * @param retentionBytes the size to which a partition is trimmed, -1 for any
- * @param retentionMs the age after which records may go, -1 for any
- * @param flushMessages after how many records an append waits for the disk
- * @param flushMs after how long unflushed records are forced to disk
- * @param fileDeleteDelayMs how long a deleted file stays, renamed
- * @param timestampType what the records' timestamps mean
- * @param timestampBeforeMaxMs how far a producer's timestamp may lie behind the broker's clock
- * @param timestampAfterMaxMs how far it may lie ahead
- * @param preallocate whether a new segment's file gets its full size at once
- * @param minInsyncReplicas how many replicas must be in sync for {@code acks=all}
- * @param conversion how records are compressed anew and converted
+ * @param segmentIndexBytes the maximum index size; a full index rolls the segment
+ * @param indexIntervalBytes the minimum number of log bytes between index entries
+ * @param maxMessageBytes the maximum batch size after compression
+ * @param retentionBytes the size limit of a partition, or -1 for none
+ * @param retentionMs the age after which records may be deleted, or -1 for no limit
+ * @param flushMessages the number of unflushed records at which an append fsyncs
+ * @param flushMs the time after which unflushed records are fsynced
+ * @param fileDeleteDelayMs the delay between renaming a file for deletion and deleting it
+ * @param timestampType CreateTime or LogAppendTime
+ * @param timestampBeforeMaxMs how far a record timestamp may be behind the broker's clock
+ * @param timestampAfterMaxMs how far a record timestamp may be ahead of the broker's clock
+ * @param preallocate whether a new segment file is extended to its full size
+ * @param minInsyncReplicas the minimum ISR size for {@code acks=all}
+ * @param conversion the recompression and down-conversion config
  */
 public record LogConfig(
     boolean cleanupDelete,
@@ -63,15 +61,15 @@ public record LogConfig(
     int minInsyncReplicas,
     RecordConversion conversion) {
 
-  /** The value of {@code compression.type} that keeps a batch as it came. */
+  /** The value of {@code compression.type} that keeps the producer's codec. */
   public static final String PRODUCER_COMPRESSION = "producer";
 
-  /** How large the file of a new segment is made at once; 0 for not. */
+  /** Returns the initial size of a new segment file, or 0 without preallocation. */
   int preallocatedBytes() {
     return preallocate ? segmentBytes : 0;
   }
 
-  /** What a topic's settings, already read and checked, say to a log. */
+  /** Creates a log config from a validated topic config. */
   public static LogConfig of(TopicConfig topic) {
     return new LogConfig(
         topic.delete(),
@@ -101,9 +99,8 @@ public record LogConfig(
   }
 
   /**
-   * The codec in which a batch is kept.
-   *
-   * @param sent the codec that it came in
+   * Returns the codec in which to store a batch that the producer compressed with {@code
+   * sourceCodec}.
    */
   public Compression targetCodec(Compression sent) {
     if (compressionType.equals(PRODUCER_COMPRESSION)) {
@@ -113,7 +110,7 @@ public record LogConfig(
     return wanted == null ? sent : wanted;
   }
 
-  /** The level at which the broker compresses with a codec (KIP-390). */
+  /** Returns the broker's compression level for a codec (KIP-390). */
   public int levelOf(Compression codec) {
     return switch (codec) {
       case NONE, SNAPPY -> codec.defaultLevel();
@@ -124,14 +121,14 @@ public record LogConfig(
   }
 
   /**
-   * The age at which a segment is closed: that of {@code segment.ms}, and of a compacted log no
-   * later than its records have to be compacted, which those of the active segment never are.
+   * Returns the age at which a segment rolls. For a compacted log, {@code segment.ms} is capped at
+   * {@code max.compaction.lag.ms} because the active segment is never compacted.
    */
   public long rollMs() {
     return cleanupCompact ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs;
   }
 
-  /** Whether appended batches get the leader's time. */
+  /** Returns true if the leader overwrites batch timestamps with the append time. */
   public boolean isLogAppendTime() {
     return timestampType == TimestampType.LOG_APPEND_TIME;
   }

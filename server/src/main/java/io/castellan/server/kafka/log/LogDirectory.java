@@ -29,13 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of the broker's {@code log.dirs}: a lock, the directory's identity, checkpoints, and a
- * directory per partition.
+ * One of the broker's {@code log.dirs}: its lock, {@code meta.properties}, checkpoint files and
+ * partition directories.
  *
- * <p>Life: {@link #open} locks it and reads what the last process left; after {@link #markInUse}
- * {@link #openLog} opens partitions, on any threads at once; {@link #writeCheckpoints} is called
- * every few seconds, by one thread; after all logs are closed, {@link #markCleanShutdown} and
- * {@link #close}.
+ * <p>Lifecycle: {@link #open} locks the directory and reads the checkpoints. After {@link
+ * #markInUse}, any number of threads may call {@link #openLog} concurrently. One thread calls
+ * {@link #writeCheckpoints} periodically. Once all logs are closed, call {@link #markCleanShutdown}
+ * and {@link #close}.
  */
 public final class LogDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
@@ -47,10 +47,10 @@ public final class LogDirectory implements AutoCloseable {
   private static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
 
   /**
-   * What the checkpoints say of one log, taken on its lane.
+   * The offsets of one log to checkpoint, captured on its lane.
    *
-   * @param logStartOffset -1 if the first segment's name says it
-   * @param cleanedUntil -1 if the log was never compacted
+   * @param logStartOffset the log start offset, or -1 if it equals the first segment's base offset
+   * @param cleanerOffset the first dirty offset, or -1 if the log was never compacted
    */
   public record Positions(
       TopicPartition topicPartition,
@@ -64,15 +64,21 @@ public final class LogDirectory implements AutoCloseable {
   private final boolean clean;
   private final boolean cutShort;
 
-  /** Whether the next start has to hear that records may be lacking, as no controller has yet. */
+  /**
+   * Whether records may have been lost and the controller has not been notified. The flag survives
+   * a restart.
+   */
   private volatile boolean doubted;
 
-  /** Whether that has come up since the start, so that the next one has to look for damage. */
+  /**
+   * Whether possible data loss was detected after startup, so that the next startup must run full
+   * recovery.
+   */
   private volatile boolean distrusted;
 
   /**
-   * False if that checkpoint was lost. Without it the gaps that compactions have left, years ago,
-   * cannot be told from what a cut of the power takes.
+   * False if the recovery point checkpoint was lost. Without it, offset gaps left by old
+   * compactions cannot be distinguished from records lost in a power failure.
    */
   private final boolean knowsRecoveryPoints;
 
@@ -83,18 +89,22 @@ public final class LogDirectory implements AutoCloseable {
   private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
   private Map<TopicPartition, Long> writtenCleaned;
 
-  /** The high watermarks of logs that had records, and whose directories were gone at the start. */
+  /**
+   * The checkpointed high watermarks of non-empty logs whose directories were missing at startup.
+   */
   private final Map<TopicPartition, Long> vanished = new TreeMap<>();
 
-  /** The checkpoints that could not be parsed at the start. */
+  /** The checkpoint files that could not be parsed at startup. */
   private final Set<String> damaged = new HashSet<>();
 
-  /** Device and inode of the directory; null where the file system has none. */
+  /** The directory's device and inode, or null if the file system has no file keys. */
   private final @Nullable Object fileKey;
 
   private volatile @Nullable MetaProperties knownMeta;
 
-  /** The checkpoints that this process has read or written. */
+  /**
+   * The checkpoint files that this process has read or written, and that should therefore exist.
+   */
   private final Set<String> expected = ConcurrentHashMap.newKeySet();
 
   private LogDirectory(Path path, DirectoryLock lock) {
@@ -118,7 +128,9 @@ public final class LogDirectory implements AutoCloseable {
     this.doubted = cutShort || CleanShutdown.isDoubted(path);
     if (doubted) {
       LOG.warn(
-          "records may be lacking: machine went down, or disk failed or is new directory={}", path);
+          "Log directory may have lost unflushed records: the host crashed, or the disk failed or"
+              + " was replaced directory={}",
+          path);
     }
   }
 
@@ -127,9 +139,9 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * What a checkpoint says of the logs that are there. Those that are gone are taken out of the
-   * file, too: the last process was killed before it could, and if this one were, a new log of such
-   * a name would lose its first records.
+   * Loads a checkpoint and returns the entries of the logs that exist. Entries of deleted logs,
+   * left by a crash, are also removed from the file at once. Otherwise, after another crash, a new
+   * log with the same name would inherit them and lose its first records.
    */
   private Map<TopicPartition, Long> read(String checkpoint, Set<String> names, boolean hasLogs) {
     OffsetCheckpoint file = new OffsetCheckpoint(path.resolve(checkpoint));
@@ -150,7 +162,7 @@ public final class LogDirectory implements AutoCloseable {
           unreadable.getMessage());
       SegmentFiles.delete(path.resolve(checkpoint));
     }
-    // A clean shutdown writes an entry for every log into these two.
+    // A clean shutdown writes an entry for every log to these two checkpoints.
     boolean complete = checkpoint.equals(RECOVERY_POINTS) || checkpoint.equals(HIGH_WATERMARKS);
     boolean lost =
         complete ? all.isEmpty() : checkpoint.equals(LOG_STARTS) && !names.contains(checkpoint);
@@ -168,14 +180,15 @@ public final class LogDirectory implements AutoCloseable {
     if (checkpoint.equals(HIGH_WATERMARKS) && present.size() < all.size()) {
       findVanished(all, names);
     }
-    // A new directory has the one of recovery points at once: so it is known when it was lost.
+    // A new directory gets a recovery point checkpoint at once, so that a missing file later means
+    // it was lost.
     boolean begun = !checkpoint.equals(RECOVERY_POINTS) || names.contains(checkpoint);
     if (present.size() < all.size() || (!begun && !hasLogs)) {
       try {
         file.write(present);
       } catch (StorageException failed) {
         if (failed.isFull()) {
-          return all; // see remembers()
+          return all; // see hasCheckpointEntry()
         }
         throw failed;
       }
@@ -185,16 +198,20 @@ public final class LogDirectory implements AutoCloseable {
 
   private static String consequence(String checkpoint) {
     return switch (checkpoint) {
-      case RECOVERY_POINTS -> "after a crash every segment is read";
+      case RECOVERY_POINTS -> "crash recovery will scan every segment";
       case LOG_STARTS ->
-          "records that DeleteRecords removed from the oldest segment of a log can be read again, so repeat that request if it matters";
-      case CLEANED -> "compacted logs are compacted from their start";
+          "records that DeleteRecords removed from the oldest segment of a log can be read again,"
+              + " so repeat that request if it matters";
+      case CLEANED -> "compacted logs will be compacted again from the log start offset";
       default ->
-          "consumers see the records of a replicated partition once its replicas have reported";
+          "consumers see the records of a replicated partition once its followers have fetched";
     };
   }
 
-  /** A log that this broker has deleted or set aside is still there under a longer name. */
+  /**
+   * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
+   * suffix, such as {@code -delete} or {@code -stray}, does not count.
+   */
   private void findVanished(Map<TopicPartition, Long> offsets, Set<String> names) {
     Set<String> known = new HashSet<>(names);
     for (String name : names) {
@@ -212,7 +229,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the logs that had records and were gone at the start, with their last high watermarks.
+   * Returns the non-empty logs whose directories were missing at startup, with their checkpointed
+   * high watermarks.
    */
   public Map<TopicPartition, Long> vanished() {
     return Collections.unmodifiableMap(vanished);
@@ -227,8 +245,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns whether the path still leads to the directory that was opened. Then a missing file was
-   * deleted; otherwise the directory was removed or its volume unmounted. Any thread.
+   * Returns true if the path still refers to the directory that was opened, and false if that
+   * directory was removed or its volume unmounted. Thread-safe.
    */
   public boolean isInPlace() {
     try {
@@ -238,13 +256,13 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns whether someone has deleted a checkpoint since it was read or written. */
+  /** Returns true if a checkpoint file has been deleted externally since it was read or written. */
   public boolean isCheckpointMissing() {
     return Stream.of(RECOVERY_POINTS, LOG_STARTS, HIGH_WATERMARKS, CLEANED)
         .anyMatch(name -> expected.contains(name) && Files.notExists(path.resolve(name)));
   }
 
-  /** Writes {@code meta.properties} again if someone has deleted it since it was read. */
+  /** Rewrites {@code meta.properties} if it has been deleted externally since it was read. */
   public void restoreMeta(long nowMs) {
     MetaProperties known = knownMeta;
     if (known != null && Files.notExists(path.resolve(MetaProperties.FILE)) && isInPlace()) {
@@ -276,9 +294,9 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks a directory, which is made if it does not exist, and reads its checkpoints.
+   * Creates the directory if necessary, locks it and reads its checkpoints.
    *
-   * @throws StorageException if another process has it, or it cannot be read
+   * @throws StorageException if another process holds the lock or the directory is unreadable
    */
   public static LogDirectory open(Path path) {
     Directories.create(path);
@@ -295,43 +313,45 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Where it lies. */
   public Path path() {
     return path;
   }
 
-  /** Whether the last process left it in an orderly way. */
+  /** Returns true if the previous process shut down cleanly. */
   public boolean isClean() {
     return clean;
   }
 
   /**
-   * Whether the machine went down under the last process, and so what no disk had got is gone: the
-   * logs have to be read.
+   * Returns true if the host crashed or rebooted while the previous process was running, so that
+   * unflushed data may be lost and the logs need full recovery.
    */
   public boolean isCutShort() {
     return cutShort;
   }
 
   /**
-   * Whether records may be lacking, and no controller has heard of it: also after an orderly stop,
-   * if that came too early. Until {@link #markMachineStart}.
+   * Returns true if records may have been lost and the controller has not yet been notified. The
+   * flag survives a clean shutdown and is cleared by {@link #markMachineStart}.
    */
   public boolean mayLackRecords() {
     return doubted;
   }
 
-  /** A controller has heard of it: from now on, all this is about this start of the machine. */
+  /**
+   * Clears the possible-data-loss flag once the controller has been notified, by recording the
+   * host's current boot id.
+   */
   public void markMachineStart() {
     boolean marked = MachineStart.mark(path, unopened.stream().map(this::directoryOf).toList());
-    doubted &= !marked; // on a full disk the next start has to find out for itself
+    doubted &= !marked; // if the disk is full, the flag stays set for the next startup
     distrusted &= !marked;
   }
 
   /**
-   * Records may be lacking here, though the machine runs on: its disk is new, or has failed, and
-   * the system may have forgotten what it could not write. The next start takes this for a cut of
-   * the power, unless {@link #markMachineStart} comes first.
+   * Flags possible data loss without a host crash: the disk is new, or it failed and the kernel may
+   * have dropped dirty pages. The next startup treats this like a power loss unless {@link
+   * #markMachineStart} is called first.
    */
   public void distrust() {
     doubted = true;
@@ -340,20 +360,20 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Logs are opened from now on: unless all of them are closed in an orderly way again, the next
-   * start has to look for damage. On disk when this returns. Not before a start has come so far:
-   * many fail because ZooKeeper or a port is missing, and those have touched no log.
+   * Durably removes the clean shutdown file before any log is opened, so that a crash triggers
+   * recovery. Call this as late as possible: a startup that fails on ZooKeeper or a port has not
+   * touched any log.
    */
   public void markInUse() {
     if (!doubted) {
-      // First: a kill right after this must not look like the end of the machine that it was last
-      // used on.
+      // Record the boot id first, so that a process crash right after this is not mistaken for a
+      // host crash.
       MachineStart.mark(path, List.of());
     }
     CleanShutdown.delete(path);
   }
 
-  /** Whose it is; null if nobody has said yet. */
+  /** Returns the contents of {@code meta.properties}, or null if the file does not exist. */
   public @Nullable MetaProperties meta() {
     MetaProperties meta = MetaProperties.read(path);
     if (meta != null) {
@@ -362,10 +382,7 @@ public final class LogDirectory implements AutoCloseable {
     return meta;
   }
 
-  /**
-   * Says whose it is; on disk when this returns. Keys of the present file that mean nothing here
-   * are kept.
-   */
+  /** Writes and fsyncs {@code meta.properties}, preserving any unknown keys. */
   public void writeMeta(int brokerId, String clusterId, long nowMs) {
     MetaProperties present = meta();
     MetaProperties meta =
@@ -374,7 +391,7 @@ public final class LogDirectory implements AutoCloseable {
     knownMeta = meta;
   }
 
-  /** The partitions that have a log here. */
+  /** Returns the partitions that have a log in this directory. */
   public List<TopicPartition> partitions() {
     List<TopicPartition> found = new ArrayList<>();
     for (Path directory : directories()) {
@@ -387,15 +404,23 @@ public final class LogDirectory implements AutoCloseable {
             found.add(partition);
           }
         }
-        case FUTURE -> LOG.info("move of a log not ended directory={}", directory);
-        case STRAY -> LOG.debug("stray log left alone directory={}", directory);
-        case DELETING, FOREIGN -> LOG.debug("directory passed over directory={}", directory);
+        case FUTURE ->
+            LOG.info(
+                "Found a future log from an unfinished move between log directories directory={}",
+                directory);
+        case STRAY -> LOG.debug("Ignoring stray log directory={}", directory);
+        case DELETING, FOREIGN ->
+            LOG.debug(
+                "Skipping a directory that is not a live partition log directory={}", directory);
       }
     }
     return found;
   }
 
-  /** The copies of logs that were being moved here, by the partition, when the process ended. */
+  /**
+   * Returns the directories of future logs left by unfinished moves into this log directory, by
+   * partition.
+   */
   public Map<TopicPartition, Path> futures() {
     Map<TopicPartition, Path> found = new HashMap<>();
     for (Path directory : directories()) {
@@ -410,7 +435,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Queues what an earlier process had begun to delete, and names the stray logs, which are kept.
+   * Queues the directories that a previous process marked for deletion, and logs a warning about
+   * stray logs, which are kept.
    */
   public void resumeDeletions(DeletionQueue deletions, long dueMs) {
     List<String> deleting = new ArrayList<>();
@@ -427,34 +453,34 @@ public final class LogDirectory implements AutoCloseable {
     }
     if (!deleting.isEmpty()) {
       LOG.info(
-          "Deleting directories that were marked for deletion before the restart directory={} count={} examples={}",
+          "Deleting directories that were marked for deletion before the restart directory={}"
+              + " count={} examples={}",
           path,
           deleting.size(),
           deleting.stream().limit(10).toList());
     }
     if (!stray.isEmpty()) {
       LOG.warn(
-          "Stray logs are neither served nor deleted; remove them when their records are not needed directory={} count={} examples={}",
+          "Stray logs are neither served nor deleted; remove them when their records are not needed"
+              + " directory={} count={} examples={}",
           path,
           stray.size(),
           stray.stream().limit(10).toList());
     }
   }
 
-  /** The directory of a partition, whether it exists or not. */
+  /** Returns the path of a partition's directory, which need not exist. */
   public Path directoryOf(TopicPartition topicPartition) {
     return path.resolve(topicPartition.toString());
   }
 
   /**
-   * Opens a partition's log, or makes an empty one.
+   * Opens and recovers a partition's log, or creates an empty one.
    *
-   * @param config the topic's
-   * @param deletions of the lane that will own the log
-   * @param ownerCheck fails when called by any thread but the owner; not called before the log is
-   *     handed over
-   * @param progress is told of segments that have to be read
-   * @throws StorageException naming the file that cannot be read or trusted
+   * @param deletions the deletion queue of the lane that will own the log
+   * @param ownerCheck throws if called off the owning lane; not called until the log is handed over
+   * @param progress notified of the segments that need recovery
+   * @throws StorageException if a file is unreadable or corrupt
    */
   public PartitionLog openLog(
       TopicPartition topicPartition,
@@ -466,8 +492,8 @@ public final class LogDirectory implements AutoCloseable {
     Path directory = directoryOf(topicPartition);
     if (!Files.isDirectory(directory)) {
       forgetPositions(topicPartition);
-      // Its name is forced with its first records: making a topic of fifty partitions must not cost
-      // fifty trips to the disk.
+      // The new directory is fsynced with its first records, so that creating a topic does not cost
+      // one fsync per partition.
       make(directory);
       return new PartitionLog(
           LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
@@ -476,7 +502,7 @@ public final class LogDirectory implements AutoCloseable {
           ownerCheck);
     }
     unopened.add(topicPartition);
-    // The last process may have been killed, and the one before it not have got to open the log.
+    // A host crash also counts if it was detected by an earlier process that never opened this log.
     boolean logCutShort = cutShort || (!clean && MachineStart.hasChanged(directory));
     long cleanedUntil = cleaned.getOrDefault(topicPartition, -1L);
     PartitionLog log =
@@ -508,8 +534,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Whether the checkpoints may know a log of this name that is gone, since there was no room to
-   * write them at the start; no longer once a new one was made.
+   * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
+   * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
    */
   public boolean remembers(TopicPartition topicPartition) {
     return recoveryPoints.containsKey(topicPartition)
@@ -518,12 +544,14 @@ public final class LogDirectory implements AutoCloseable {
         || cleaned.containsKey(topicPartition);
   }
 
-  /** A log is not to be opened, and what the checkpoints say of it to be kept. */
+  /** Marks a log as not opened, so that its checkpoint entries are preserved. */
   public void leaveUnopened(TopicPartition topicPartition) {
     unopened.add(topicPartition);
   }
 
-  /** What was known of a log that is gone must not be taken for what is known of the next one. */
+  /**
+   * Drops a log's checkpointed offsets, so that a new log with the same name does not inherit them.
+   */
   private void forgetPositions(TopicPartition topicPartition) {
     unopened.remove(topicPartition);
     recoveryPoints.remove(topicPartition);
@@ -532,7 +560,7 @@ public final class LogDirectory implements AutoCloseable {
     cleaned.remove(topicPartition);
   }
 
-  /** What a checkpoint said of the logs that could not be opened still holds. */
+  /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
   private void keepUnopened(Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
     for (TopicPartition partition : unopened) {
       Long offset = known.get(partition);
@@ -543,10 +571,10 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens the copy that a partition's log is to be moved here by, or makes an empty one.
+   * Opens or creates the future log that moves a partition into this log directory.
    *
-   * @param leftover the copy's directory, if an earlier process has begun it
-   * @param deletions of the copy alone
+   * @param existingDirectory the future log's directory from a previous process, or null
+   * @param deletions a deletion queue used only by the future log
    * @param ownerCheck as in {@link #openLog}
    */
   public PartitionLog openFuture(
@@ -580,13 +608,13 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes a copy that has all that the log has the partition's log. All of it is on disk then,
-   * under the partition's name. The log that it takes the place of is to be deleted after this, as
-   * stock does, so that a crash leaves two whole logs rather than none.
+   * Promotes a caught-up future log to be the partition's log: fsyncs it, renames it and reopens
+   * it. As in Apache Kafka, the caller deletes the old log afterwards, so that a crash leaves two
+   * complete logs rather than none.
    *
-   * @param future the copy; closed when this returns
-   * @param logStartOffset of the log; the copy may begin before it
-   * @param highWatermark of the log
+   * @param future the future log, which is closed on return
+   * @param logStartOffset the old log's start offset; the future log may start earlier
+   * @param highWatermark the old log's high watermark
    */
   public PartitionLog adopt(
       PartitionLog future,
@@ -600,9 +628,10 @@ public final class LogDirectory implements AutoCloseable {
     future.end();
     long end = future.logEndOffset();
     Directories.rename(future.directory(), directoryOf(topicPartition));
-    future.abandon(); // last: if there was no room for all this, the copy goes on
-    // How far the log was compacted is not so of the copy, which may have been read before that: it
-    // is compacted from its start.
+    // closed last, so that the future log stays usable if the disk is full
+    future.abandon();
+    // The old log's cleaner offset does not apply, because the future log may have been copied
+    // before that compaction. It is compacted from the start.
     return new PartitionLog(
         LogRecovery.open(
             topicPartition,
@@ -616,13 +645,13 @@ public final class LogDirectory implements AutoCloseable {
         ownerCheck);
   }
 
-  /** Deletes a log that nobody reads, files and all. On its lane, which waits for it. */
+  /** Synchronously deletes a log that has no readers. Runs on the log's lane. */
   public void deleteNow(PartitionLog log) {
     log.abandon();
     deleteTree(log.directory());
   }
 
-  /** Deletes the copy that an earlier process had begun to move a partition's log by. */
+  /** Schedules the deletion of a future log left by a previous process. */
   public void deleteFuture(
       TopicPartition topicPartition, Path future, DeletionQueue deletions, long dueMs) {
     Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
@@ -630,13 +659,16 @@ public final class LogDirectory implements AutoCloseable {
     deletions.add(dueMs, () -> deleteTree(to));
   }
 
-  /** Whether a log of this partition can be moved: the copy's name is longer than the log's. */
+  /**
+   * Returns true if the partition's future log directory name, which is longer than the log's, fits
+   * the file name limit.
+   */
   public static boolean canMove(TopicPartition topicPartition) {
     return PartitionDirectoryName.future(topicPartition, new UUID(0, 0)).length()
         <= PartitionDirectoryName.MAX_LENGTH;
   }
 
-  /** Deletes a partition's directory whose log was found a second time elsewhere. */
+  /** Marks a partition's directory for deletion because another log directory also has its log. */
   public void deleteDuplicate(TopicPartition topicPartition) {
     Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
     Directories.rename(directoryOf(topicPartition), to);
@@ -651,8 +683,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Deletes a partition: its directory is renamed now, so that the topic may be made again at once,
-   * and removed later. On the log's lane.
+   * Deletes a log. The directory is renamed now, so that the topic can be recreated at once, and
+   * removed after {@code file.delete.delay.ms}. Runs on the log's lane.
    */
   public void deleteLog(PartitionLog log, DeletionQueue deletions, long nowMs) {
     log.abandon();
@@ -666,8 +698,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Closes a log and renames its directory so that it is kept but never opened. Returns the new
-   * path.
+   * Closes a log and gives its directory the {@code -stray} suffix, so that it is kept but never
+   * opened. Returns the new path.
    */
   public Path setAside(PartitionLog log) {
     Path to = path.resolve(PartitionDirectoryName.stray(log.topicPartition(), UUID.randomUUID()));
@@ -678,7 +710,7 @@ public final class LogDirectory implements AutoCloseable {
     return to;
   }
 
-  /** Deletes the directory of a partition whose log is not open. */
+  /** Schedules the deletion of a partition directory whose log is not open. */
   public void deleteUnopened(TopicPartition topicPartition, DeletionQueue deletions, long dueMs) {
     forgetPositions(topicPartition);
     Path from = directoryOf(topicPartition);
@@ -689,10 +721,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Replaces the checkpoint of recovery points and, where needed, of log starts; on disk when this
-   * returns.
-   */
+  /** Durably replaces the recovery point and log start offset checkpoints. */
   public void writeCheckpoints(Collection<Positions> logs) {
     Map<TopicPartition, Long> points = new HashMap<>();
     Map<TopicPartition, Long> starts = new HashMap<>();
@@ -708,7 +737,7 @@ public final class LogDirectory implements AutoCloseable {
     write(LOG_STARTS, starts);
   }
 
-  /** Replaces the checkpoint of compactions; on disk when this returns. */
+  /** Durably replaces the cleaner offset checkpoint if it has changed. */
   public void writeCleaned(Collection<Positions> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     for (Positions log : logs) {
@@ -717,7 +746,7 @@ public final class LogDirectory implements AutoCloseable {
       }
     }
     keepUnopened(cleaned, offsets);
-    // Compactions are rare, and most logs have none: an idle broker leaves its disks alone.
+    // Skip unchanged content, so that an idle broker does no disk writes.
     if (!offsets.equals(writtenCleaned)
         || (expected.contains(CLEANED) && Files.notExists(path.resolve(CLEANED)))) {
       write(CLEANED, offsets);
@@ -725,7 +754,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Replaces the checkpoint of high watermarks; on disk when this returns. */
+  /** Durably replaces the high watermark checkpoint. */
   public void writeHighWatermarks(Collection<Positions> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     for (Positions log : logs) {
@@ -736,17 +765,17 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * All logs were closed in an orderly way and all checkpoints written: the next start need not
-   * look for damage, unless some could not be opened or the directory is {@linkplain #distrust
-   * distrusted}. What no controller has heard of is said at the next start.
+   * Records a clean shutdown, after all logs are closed and all checkpoints written. The next
+   * startup skips recovery unless a log was left unopened or {@link #distrust} was called. A
+   * possible-data-loss flag that the controller has not seen is carried over.
    */
   public void markCleanShutdown() {
     if (distrusted) {
       return;
     }
     if (!doubted) {
-      // Whatever becomes of the machine takes nothing from these logs. And the next process may be
-      // a stock broker, which does not say under which start of the machine it was killed.
+      // All data is fsynced, so a reboot can no longer lose records. The boot id is also removed
+      // because the next process may be Apache Kafka, which would leave it stale.
       MachineStart.forget(path);
     }
     if (unopened.isEmpty()) {
@@ -754,7 +783,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Gives the lock back. */
+  /** Releases the directory lock. */
   @Override
   public void close() {
     lock.close();

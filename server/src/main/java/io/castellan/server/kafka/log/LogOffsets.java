@@ -4,50 +4,54 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Where a log begins and ends, how far readers may see, and where the last append lies. Owned by
- * the partition's lane; readers get it in a {@link LogView}.
+ * A log's mutable offsets: start, end, high watermark and the position of the last append. Owned by
+ * the partition's lane; readers see them through a {@link LogView}.
  */
 final class LogOffsets {
-  /** The first offset. */
   long start;
 
-  /** The offset that the next record gets; what is staged counts. */
+  /** The offset of the next record. Includes staged appends. */
   long end;
 
-  /** Up to where consumers see. */
   long highWatermark;
 
-  /** Up to where the log has been compacted; -1 if it never was. */
+  /** The first dirty offset, or -1 if the log was never compacted. */
   long cleanedUntil = -1;
 
-  /** How often records that readers may have seen were cut off. */
+  /** The number of truncations that removed records that readers may have seen. */
   int truncations;
 
-  /** Where the last run of appends begins in the active segment. */
+  /** The position in the active segment at which the last group write starts. */
   int lastAppendPosition;
 
-  /** The offset of that run; -1 if there was none since the segment or its end changed. */
+  /**
+   * The first offset of the last group write, or -1 if there has been none since the last roll or
+   * truncation.
+   */
   long lastAppendOffset = -1;
 
-  /** Those of a log as it was found, with the high watermark somewhere between its ends. */
+  /** Creates the offsets of a loaded log, clamping the high watermark to the log's range. */
   LogOffsets(long start, long end, long highWatermark) {
     this.start = start;
     this.end = end;
     this.highWatermark = bounded(highWatermark);
   }
 
-  /** The nearest offset within the log. */
+  /** Clamps an offset to the range from the log start offset to the log end offset. */
   long bounded(long offset) {
     return Math.max(start, Math.min(offset, end));
   }
 
-  /** The log has been cut: what readers have found beyond its new end may be other records soon. */
+  /**
+   * Records a truncation, which invalidates anything that readers have found beyond the new log end
+   * offset.
+   */
   void cutAt(long offset) {
     truncations++;
     endAt(offset);
   }
 
-  /** Nothing of the log is beyond its new end. */
+  /** Sets the log end offset and caps the other offsets at it. */
   void endAt(long offset) {
     end = offset;
     cleanedUntil = Math.min(cleanedUntil, offset);
@@ -57,10 +61,11 @@ final class LogOffsets {
   }
 
   /**
-   * What readers go by from now on. Nothing may be staged.
+   * Creates a snapshot for readers. There must be no staged appends.
    *
-   * @param unstable the first offset of an open transaction, -1 if there is none
-   * @param latest gives the log's newest view
+   * @param firstUnstableOffset the first offset of the earliest open transaction, or -1 if there is
+   *     none
+   * @param latestView supplies the log's latest view
    */
   LogView view(
       SegmentList segments,

@@ -1,10 +1,13 @@
 package io.castellan.server.kafka.log;
 
 /**
- * What a {@link PartitionLog} needs from the partition that it serves. Called on the log's lane.
+ * Callbacks from a {@link PartitionLog} to the partition that owns it. Called on the log's lane.
  */
 public interface LogOwner {
-  /** For a log that serves no partition, such as the copy of a move. It is never repaired. */
+  /**
+   * The owner of a log that serves no partition, such as a future log. Such a log is never
+   * repaired.
+   */
   LogOwner NONE =
       new LogOwner() {
         @Override
@@ -24,18 +27,20 @@ public interface LogOwner {
         public void onRepaired() {}
       };
 
-  /** Returns where lines about the partition go. */
+  /** Returns the rate-limited logger for messages about the partition. */
   PartitionLogger logger();
 
-  /** Returns whether missing files may be created again: not if their volume is gone. */
+  /**
+   * Returns true if missing files may be recreated, which is not the case if their volume is gone.
+   */
   boolean allowsRepair();
 
   /**
-   * The log is about to get a gap. Called in the middle of a change, before readers see it, so the
-   * owner must not call the log.
+   * Reports that records from this offset are about to be dropped. Called during a repair, before
+   * readers see the gap, so the owner must not call back into the log.
    */
   void onRecordsLost(long fromOffset);
 
-  /** Files were created again. The owner must not call the log from here. */
+  /** Reports that missing files were recreated. The owner must not call back into the log. */
   void onRepaired();
 }

@@ -11,33 +11,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a partition's directory, whichever way it was left: tidies its files up, and after an
- * unclean end reads what may not have been on disk, batch by batch, and makes indexes, leader
- * epochs and producer states anew from it. After a kill under which the machine ran on, that is
- * most often only what came after the log's {@link RecoveryMark}.
+ * Loads a partition directory after any kind of shutdown. It cleans up leftover files and, after an
+ * unclean shutdown, scans the unflushed batches to rebuild the indexes, leader epochs and producer
+ * state. After a process crash without a reboot, usually only the batches after the {@link
+ * RecoveryMark} are scanned.
  *
- * <p>A batch that is torn at the very end of the log is what a crash leaves: the log is cut there,
- * and says so. So is a gap of pages that the disk never got, at or after the recovery point: then
- * the power was cut, and what follows the gap goes as well, as in stock. The gap may also be at a
- * segment's end, where nothing but the next one's name shows it, and where stock serves on. Any
- * other damaged batch with sound ones after it is something else: cutting there would throw away
- * records that were acknowledged, so that the log refuses to open, naming file and position. (Stock
- * cuts in every case, trusting that another replica has the rest.)
+ * <p>A torn batch at the end of the log is normal after a crash and is truncated with a warning.
+ * Zeroed pages at or after the recovery point indicate a power loss; the log is truncated there and
+ * later segments are deleted, as in Apache Kafka. The same applies to batches missing from the end
+ * of a segment, which only the next segment's base offset reveals and which Apache Kafka does not
+ * detect.
  *
- * <p>For one directory, on any one thread; the log belongs to its lane afterwards.
+ * <p>Any other corrupt batch that is followed by valid ones makes loading fail with the file and
+ * position, because truncating would discard acknowledged records. Apache Kafka always truncates
+ * and relies on the other replicas.
+ *
+ * <p>An instance loads one directory on one thread. The log then belongs to its lane.
  */
 public final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
   /**
-   * What the log directory's checkpoints say of a log.
+   * The checkpointed state of one log.
    *
-   * @param clean whether the directory was left by an orderly shutdown
-   * @param cutShort whether the machine is known to have gone down under the last process
-   * @param recoveryPoint below it all is on disk; -1 if unknown
-   * @param logStartOffset the first offset, if it is not the first segment's; 0 if unknown
-   * @param highWatermark -1 if unknown
-   * @param cleanedUntil below it a compaction may have left gaps; -1 if there was none
+   * @param hadCleanShutdown whether the log directory was shut down cleanly
+   * @param hostCrashed whether the host is known to have crashed while the previous process was
+   *     running
+   * @param recoveryPoint the offset below which everything is fsynced, or -1 if unknown
+   * @param logStartOffset the checkpointed log start offset, or 0 if there is none
+   * @param highWatermark the high watermark, or -1 if unknown
+   * @param cleanerOffset the offset below which compaction may have left gaps, or -1 if never
+   *     compacted
    */
   public record Checkpoints(
       boolean clean,
@@ -46,31 +50,30 @@ public final class LogRecovery {
       long logStartOffset,
       long highWatermark,
       long cleanedUntil) {
-    /** A log of which nothing is known. */
+    /** The state of a log that has no checkpoint entries. */
     public static final Checkpoints NONE = new Checkpoints(false, false, -1, 0, -1, -1);
 
     /**
-     * The copy that a log is being moved by. It was never compacted, and its segments follow each
-     * other: any gap between them is a loss, whenever the power was cut. What comes after it is
-     * copied again.
+     * The state of a future log. It is never compacted, so any gap between its segments is treated
+     * as data lost in a power failure, and everything after the gap is copied again.
      */
     static final Checkpoints OF_COPY = new Checkpoints(false, true, -1, 0, -1, -1);
   }
 
-  /** Told how far it has come. */
+  /** Receives the progress of log recovery. */
   public interface Progress {
-    /** Nobody listens. */
+    /** A listener that ignores all progress. */
     Progress SILENT = (partition, segment, left) -> {};
 
     /**
-     * A segment is about to be read.
+     * Called before a segment is scanned.
      *
-     * @param left how many segments of the log remain after it
+     * @param remaining the number of segments of this log still to scan after it
      */
     void onSegment(TopicPartition partition, Path segment, int left);
   }
 
-  /** What a log consists of when it has been opened. */
+  /** The segments, offsets and state of a loaded log. */
   record Opened(
       TopicPartition topicPartition,
       Path directory,
@@ -93,13 +96,13 @@ public final class LogRecovery {
   private final LeaderEpochs epochs;
   private final TxnIndexList txnIndexes;
 
-  /** What the log remembers of its producers at its end; null if it was not read up to there. */
+  /** The producer state at the log end offset, or null if recovery did not scan up to there. */
   private @Nullable ProducerStates producersAtEnd;
 
-  /** Whether that goes on from what the last process remembered. */
+  /** Whether recovery resumed from the state saved in a recovery mark. */
   private boolean resumed;
 
-  /** Whether every batch of the log was read. */
+  /** Whether every batch of the log was scanned. */
   private boolean readFromStart;
 
   private LogRecovery(
@@ -120,11 +123,10 @@ public final class LogRecovery {
   }
 
   /**
-   * Opens a log.
+   * Loads a log and recovers it if necessary.
    *
-   * @param directory exists; an empty one becomes an empty log
-   * @param nowMs the time
-   * @throws StorageException naming the file that cannot be read or trusted
+   * @param directory an existing directory; an empty one yields an empty log
+   * @throws StorageException if a file is unreadable or corrupt
    */
   static Opened open(
       TopicPartition topicPartition,
@@ -147,7 +149,7 @@ public final class LogRecovery {
     }
   }
 
-  /** The log of a directory that has just been made. */
+  /** Returns an empty log for a newly created directory. */
   static Opened ofNewDirectory(TopicPartition topicPartition, Path directory, long nowMs) {
     return new Opened(
         topicPartition,
@@ -197,7 +199,8 @@ public final class LogRecovery {
     long recoveryPoint =
         checkpoints.clean ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
     long highWatermark = checkpoints.highWatermark < 0 ? logStart : checkpoints.highWatermark;
-    segments.forEach(Segment::closeFiles); // a broker has more of them than it may have open
+    // a broker may have more segments than file descriptors
+    segments.forEach(Segment::closeFiles);
     return new Opened(
         topicPartition,
         directory,
@@ -212,7 +215,7 @@ public final class LogRecovery {
   }
 
   /**
-   * Returns whether the newest batches have a leader epoch; those before message format 2 do not.
+   * Returns true if the newest batches have a leader epoch. Batches before message format 2 do not.
    */
   private boolean hasEpochs() {
     for (int i = segments.size() - 1; i >= 0; i--) {
@@ -236,7 +239,7 @@ public final class LogRecovery {
     try {
       epochs.writeIfDirty();
     } catch (StorageException failed) {
-      if (!failed.isFull()) { // else the next flush writes them
+      if (!failed.isFull()) { // if the disk is full, the next flush writes the checkpoint
         throw failed;
       }
     }
@@ -247,7 +250,10 @@ public final class LogRecovery {
     return segment.loadIndexes(nextBase(number)) && !txnIndexes.isLost(segment);
   }
 
-  /** The producers at the end of the log, without those that are of before its start only. */
+  /**
+   * Returns the producer state at the log end offset, without replaying batches below the log start
+   * offset.
+   */
   private ProducerStates producers(Segment[] all, long logStart, long end) {
     ProducerStates known = producersAtEnd;
     if (known != null && (resumed || logStart == all[0].baseOffset())) {
@@ -259,8 +265,8 @@ public final class LogRecovery {
   }
 
   /**
-   * Drops empty segments whose records are in the one before them: a roll that failed half-way has
-   * left them, and the log went on where it was.
+   * Deletes empty segments whose base offset lies inside the previous segment. A failed roll leaves
+   * such a file while appends continue in the old segment.
    */
   private void dropUnused() {
     for (int i = 1; i < segments.size(); ) {
@@ -269,7 +275,7 @@ public final class LogRecovery {
         i++;
         continue;
       }
-      LOG.warn("empty segment within another one deleted file={}", segment.path());
+      LOG.warn("Deleting an empty segment left by a failed roll file={}", segment.path());
       segment.deleteFiles();
       segment.release();
       segments.remove(i);
@@ -277,8 +283,8 @@ public final class LogRecovery {
   }
 
   /**
-   * Whether a segment has an offset in a batch that begins where another one ends: an offset that
-   * is only damaged does not look like that.
+   * Returns true if the segment has a batch that reaches the offset and directly follows the
+   * previous batch. A batch with a corrupt base offset does not satisfy both.
    */
   private boolean goesOnAt(Segment segment, long offset) {
     BatchCursor cursor =
@@ -294,20 +300,24 @@ public final class LogRecovery {
         end = cursor.lastOffset() + 1;
       }
     } catch (InvalidRecordException damaged) {
-      LOG.debug("damaged, its recovery will tell more segment={}", segment.path(), damaged);
+      LOG.debug(
+          "Found a corrupt batch while checking for overlapping segments; recovery will report it"
+              + " segment={}",
+          segment.path(),
+          damaged);
     }
     return false;
   }
 
   /**
-   * Takes the indexes as they are, and reads only segments whose indexes are missing or wrong.
-   * Returns the end of the log.
+   * Loads a cleanly closed log, scanning only segments whose indexes are missing or corrupt.
+   * Returns the log end offset.
    */
   private long openClean() {
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
       if (!loadIndexes(i)) {
-        LOG.warn("index missing or damaged, rebuilding it segment={}", segment.path());
+        LOG.warn("Index is missing or damaged; rebuilding it segment={}", segment.path());
         long end = recover(i, i + 1);
         if (i == segments.size() - 1) {
           return end;
@@ -317,7 +327,7 @@ public final class LogRecovery {
     Segment active = segments.get(segments.size() - 1);
     long end = active.baseOffset();
     if (active.sizeInBytes() == 0) {
-      return end; // as of most idle partitions: not even its file is opened
+      return end; // common for idle partitions; the file is not even opened
     }
     BatchCursor cursor = active.cursorFromLastEntry();
     try {
@@ -328,14 +338,18 @@ public final class LogRecovery {
       return recover(segments.size() - 1);
     }
     if (cursor.end() == active.sizeInBytes() && !active.indexes().endBefore(end)) {
-      LOG.warn("index missing or damaged, rebuilding it segment={}", active.path());
+      LOG.warn("Index is missing or damaged; rebuilding it segment={}", active.path());
       return recover(segments.size() - 1);
     }
-    // Left cleanly, and yet torn: whoever wrote that file did not end it.
+    // Trailing bytes despite a clean shutdown mean that the segment was not closed properly, so
+    // recover it.
     return cursor.end() == active.sizeInBytes() ? end : recover(segments.size() - 1);
   }
 
-  /** The first segment that holds records which may not have been on disk. */
+  /**
+   * Returns the index of the first segment with unflushed records, after loading the indexes of the
+   * segments before it.
+   */
   private int firstUnsafe() {
     int first = segments.size() - 1;
     while (first > 0 && segments.get(first).baseOffset() > checkpoints.recoveryPoint) {
@@ -343,7 +357,7 @@ public final class LogRecovery {
     }
     for (int i = 0; i < first; i++) {
       if (!loadIndexes(i)) {
-        LOG.warn("index missing or damaged, rebuilding it segment={}", segments.get(i).path());
+        LOG.warn("Index is missing or damaged; rebuilding it segment={}", segments.get(i).path());
         recover(i, i + 1);
       }
     }
@@ -357,8 +371,8 @@ public final class LogRecovery {
   }
 
   /**
-   * Reads the last segment from the log's mark on, if the machine has run on since that was
-   * written. Returns the end of the log, or -1 if there is no such mark.
+   * Scans the active segment from the recovery mark, provided the host has not rebooted since the
+   * mark was written. Returns the log end offset, or -1 if there is no usable mark.
    */
   private long resume() {
     int last = segments.size() - 1;
@@ -383,9 +397,9 @@ public final class LogRecovery {
   }
 
   /**
-   * Where a mark is in its segment, whose indexes then end there; -1 if they cannot be right, or
-   * the log has changed since: it was cut by a process that knows no marks, and goes on with
-   * records of a later epoch.
+   * Returns the position of the recovery mark in the active segment and truncates the indexes to
+   * it. Returns -1 if the indexes are corrupt or the mark is stale, for example because Apache
+   * Kafka, which ignores marks, truncated the log and appended records of a later epoch.
    */
   private int positionOf(RecoveryMark mark, Segment active) {
     SegmentIndexes indexes = active.indexes();
@@ -393,7 +407,8 @@ public final class LogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isLost(active)
-        || !indexes.endBefore(mark.offset() + active.sizeInBytes()) // a generous bound for garbage
+        // a loose upper bound that rejects garbage
+        || !indexes.endBefore(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
     }
@@ -403,7 +418,7 @@ public final class LogRecovery {
     long end = -1;
     int epoch = LeaderEpochs.UNDEFINED_EPOCH;
     try {
-      // No further than to the mark: behind it there may be no more than preallocated room.
+      // Stop at the mark, because only preallocated space may follow it.
       while (end < mark.offset() && cursor.next() && cursor.lastOffset() < mark.offset()) {
         end = cursor.lastOffset() + 1;
         epoch = cursor.leaderEpoch();
@@ -412,7 +427,7 @@ public final class LogRecovery {
         }
       }
     } catch (InvalidRecordException damaged) {
-      return -1; // a look at the whole segment will tell more
+      return -1; // fall back to scanning the whole segment
     }
     indexes.largestIs(largest);
     return end == mark.offset() && epoch == mark.latestEpoch() ? cursor.end() : -1;
@@ -423,20 +438,19 @@ public final class LogRecovery {
   }
 
   /**
-   * Reads segments and makes their indexes anew.
+   * Scans a range of segments and rebuilds their indexes.
    *
    * @return the offset after the last batch
    */
   private long recover(int first, int until) {
-    // The state of producers tells which transactions the markers in these segments abort.
+    // Producer state is needed to find the transactions that the markers in these segments abort.
     ProducerStates replayed = new ProducerStates(topicPartition.toString());
     Segment[] all = segments.toArray(new Segment[0]);
     new ProducerReplay(directory, all).rebuild(replayed, 0, all[first].baseOffset());
     long end = all[first].baseOffset();
     if (until == all.length) {
-      // The batches say which epochs they are of. The file may name one that was cut off before
-      // they
-      // were written, as long as nothing else had it written anew.
+      // Rebuild the epochs from the batches. The checkpoint may still list an epoch that was
+      // truncated before these batches were written.
       epochs.truncateFromEnd(end);
     }
     for (int i = first; i < Math.min(until, segments.size()); i++) {
@@ -465,10 +479,10 @@ public final class LogRecovery {
   }
 
   /**
-   * Reads a segment, and cuts off what is not whole at its end.
+   * Scans a segment and truncates any incomplete or corrupt tail.
    *
-   * @param from where to begin, at the end of a batch
-   * @param offset the first that there may be
+   * @param from the position to start at, which must be a batch boundary
+   * @param offset the lowest valid offset at that position
    * @return the offset after the last batch
    */
   private long read(int number, int from, long offset, ProducerStates replayed) {
@@ -480,8 +494,8 @@ public final class LogRecovery {
     long end = offset;
     BatchCursor cursor =
         BatchCursor.ofRecovery().over(segment.path(), segment.channel(), from, size);
-    // The offsets of batches are not covered by their checksums: order, the next segment and the
-    // width of index entries bound them.
+    // The CRC does not cover a batch's base offset, so check it against the previous batch, the
+    // next segment and the 32-bit relative offsets of the index.
     long limit = Math.min(nextBase(number), segment.baseOffset() + Integer.MAX_VALUE + 1L);
     String problem = null;
     boolean misplaced = false;
@@ -493,7 +507,7 @@ public final class LogRecovery {
         if (base < end || last < base || last >= limit) {
           misplaced = true;
           problem =
-              "offsets: "
+              "batch offsets: "
                   + base
                   + " to "
                   + last
@@ -517,10 +531,10 @@ public final class LogRecovery {
   }
 
   /**
-   * Whether a segment lacks its last batches though it ends with a whole one: the next one's name
-   * was on the disk before them when the power was cut. Where a compaction has left such a gap, the
-   * recovery point was past it before; a stock broker's compaction minds no recovery point, but
-   * says how far it has come. What lies before the log's start may be missing.
+   * Returns true if a power loss removed whole batches from the end of a segment, after the next
+   * segment's file had reached the disk. Gaps from compaction do not count: Castellan's lie below
+   * the recovery point, and Apache Kafka's below the cleaner offset. Gaps below the log start
+   * offset do not count either.
    */
   private boolean endIsLost(int number, long end) {
     return checkpoints.cutShort
@@ -553,20 +567,24 @@ public final class LogRecovery {
   }
 
   /**
-   * @param misplaced whether the batch is sound but for its offsets: no page is missing from it,
-   *     however many zeros it has
+   * Truncates a segment at its first invalid batch, or fails if that would discard valid batches
+   * that a power loss does not explain.
+   *
+   * @param badOffsets whether only the batch's offsets are invalid; its CRC matched, so zeros in it
+   *     are not lost pages
    */
   private void cutTail(
       int number, int valid, long end, @Nullable String damage, boolean misplaced) {
     boolean cutShort = damage == null;
-    String problem = cutShort ? "last batch is cut short" : damage;
+    String problem = cutShort ? "last batch is incomplete" : damage;
     Segment segment = segments.get(number);
-    // The batch has a gap, or the file ends within it: neither was ever forced. Of a log without a
-    // recovery point nothing is known to have been: it is younger than a minute.
+    // Lost pages or a partial batch are plausible only in unflushed data. A log without a
+    // checkpointed recovery point is new, so all of it counts as unflushed.
     boolean unforced = !misplaced && end >= checkpoints.recoveryPoint;
     boolean lost = unforced && LostPages.in(segment, valid);
     Path sound = null;
-    // What follows a gap goes in any case: a preallocated file is not searched for it.
+    // Everything after lost pages is discarded anyway, so skip the search, which is slow in a
+    // preallocated file.
     long soundAt = lost ? -1 : TornTail.findBatchAfter(segment, valid, end);
     if (soundAt >= 0) {
       sound = segment.path();
@@ -586,33 +604,37 @@ public final class LogRecovery {
       throw StorageException.corrupt(
           segment.path(),
           valid,
-          "damaged in the middle, not opened: "
+          "cannot open the log because it is damaged in the middle: "
               + problem
               + "; records follow in "
               + sound
               + " at position "
               + soundAt
-              + ". If another replica is in sync, move this partition's directory away and restart to copy it from there; otherwise restore the file, or truncate it at the damage and delete the later segments");
+              + ". If another replica is in sync, move this partition's directory away and restart"
+              + " to copy it from there; otherwise restore the file, or truncate it at the damage"
+              + " and delete the later segments");
     }
     LOG.warn(
-        "torn tail cut file={} position={} bytes={} offset={} problem=\"{}\"",
+        "Truncating a torn write at the end of the segment file={} position={} bytes={} offset={}"
+            + " problem=\"{}\"",
         segment.path(),
         valid,
         segment.sizeInBytes() - valid,
         end,
         problem);
     segment.cutTail(valid);
-    if (lost && end < nextBase(number)) { // else only room was left that nobody had used
+    if (lost && end < nextBase(number)) {
+      // otherwise only unused preallocated space was removed
       dropAfter(number);
     }
   }
 
-  /** What was written after a gap that a cut of the power has left is no part of the log. */
+  /** Deletes the segments that follow a gap left by a power loss. */
   private void dropAfter(int number) {
     List<Segment> gone = segments.subList(number + 1, segments.size());
     for (Segment segment : gone) {
       LOG.warn(
-          "segment after lost records deleted file={} bytes={}",
+          "Deleting a segment that follows records lost in a power failure file={} bytes={}",
           segment.path(),
           segment.sizeInBytes());
       segment.deleteFiles();
@@ -621,10 +643,14 @@ public final class LogRecovery {
     gone.clear();
   }
 
-  /** The log ends before the point at which it should begin: nothing in it counts. */
+  /**
+   * Replaces a log that ends below its checkpointed log start offset with an empty log at that
+   * offset.
+   */
   private long startOver() {
     LOG.warn(
-        "log ends before its checkpointed start, emptied partition={} start={}",
+        "Log ends below its checkpointed log start offset; deleting all its segments partition={}"
+            + " logStartOffset={}",
         topicPartition,
         checkpoints.logStartOffset);
     for (Segment segment : segments) {

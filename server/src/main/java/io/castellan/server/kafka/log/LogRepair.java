@@ -11,13 +11,13 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Brings a log's segments back in line with its directory after someone has deleted files, or after
- * a {@link Verification} has found damage. On the log's lane.
+ * Repairs an open log after its files were deleted externally or a {@link Verification} found
+ * corruption. Runs on the log's lane.
  *
- * <p>A deleted active segment that is still open is copied back, because producers may have been
- * acknowledged since it was deleted. Any other deleted segment is dropped, which frees the disk
- * space as the operator intended. Offsets are never reused: the log keeps its end, and consumers
- * skip the gap as they skip one left by compaction.
+ * <p>A deleted active segment that is still open is copied back from its file descriptor, because
+ * appends may have been acknowledged since the deletion. Any other deleted segment is dropped,
+ * which frees the disk space as the operator intended. Offsets are never reused: the log end offset
+ * is unchanged, and consumers skip the gap as they skip one left by compaction.
  */
 final class LogRepair {
   private static final Logger log = LoggerFactory.getLogger(LogRepair.class);
@@ -31,7 +31,9 @@ final class LogRepair {
   private final Runnable publish;
 
   /**
-   * @param publish shows a changed list of segments to readers
+   * Creates a repair for one log.
+   *
+   * @param publish publishes the changed segment list to readers
    */
   LogRepair(PartitionLog of, SegmentList segments, LogOwner owner, Runnable publish) {
     this.partition = of.topicPartition();
@@ -44,8 +46,8 @@ final class LogRepair {
   }
 
   /**
-   * Repairs everything. After a {@link StorageException} the list is consistent, and it can be run
-   * again.
+   * Repairs all segments. After a {@link StorageException}, the segment list is consistent and the
+   * repair can be retried.
    */
   void run() {
     if (!owner.allowsRepair()) {
@@ -63,7 +65,7 @@ final class LogRepair {
 
     Segment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
-      // The name of the new active segment keeps the end offset.
+      // The new active segment's file name preserves the log end offset.
       segments.add(endOffset, config, active.createdMs());
       publish.run();
     }
@@ -99,7 +101,8 @@ final class LogRepair {
     publish.run();
     segment.disown();
     warn(
-        "Segment was deleted while the server was running; this replica has lost its records. Use retention or kafka-delete-records.sh to free disk space",
+        "Segment was deleted while the server was running; this replica has lost its records. Use"
+            + " retention or kafka-delete-records.sh to free disk space",
         "file={} fromOffset={} untilOffset={}",
         segment.path(),
         segment.baseOffset(),
@@ -110,7 +113,8 @@ final class LogRepair {
   private void copy(Segment segment, boolean missing) {
     long until = segments.endOf(segment, endOffset);
     if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
-      segments.add(endOffset, config, segment.createdMs()); // its last batch may go
+      // roll first, because the repair may drop the last batch
+      segments.add(endOffset, config, segment.createdMs());
       publish.run();
     }
     SegmentRepair.Result copied =
@@ -121,7 +125,8 @@ final class LogRepair {
           .log(
               log,
               Level.ERROR,
-              "Removed damaged batches: the volume has lost writes that were not flushed, as after a forced detach or a restored snapshot. The batches around them are kept",
+              "Removed damaged batches: the volume has lost writes that were not flushed, as after"
+                  + " a forced detach or a restored snapshot. The batches around them are kept",
               partition,
               "file={} firstLostOffset={} bytes={}",
               segment.path(),

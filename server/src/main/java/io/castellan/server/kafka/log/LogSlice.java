@@ -12,9 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A run of batches in a segment's file, to be sent from there without copying. It holds the
- * segment, so that its file stays open: {@link #release} it exactly once, when the last byte is on
- * its way, from any thread.
+ * A range of batches in a segment file, for zero-copy transfer. It holds a reference that keeps the
+ * file open: call {@link #release} exactly once, from any thread, after the last byte is sent.
  */
 public final class LogSlice {
   private final LogView view;
@@ -22,7 +21,7 @@ public final class LogSlice {
   private final int position;
   private final int size;
 
-  /** A slice of a segment that has been retained for it. */
+  /** Creates a slice that takes over one reference to the segment. */
   LogSlice(LogView view, Segment segment, int position, int size) {
     this.view = view;
     this.segment = segment;
@@ -30,61 +29,60 @@ public final class LogSlice {
     this.size = size;
   }
 
-  /** What it was found in. */
+  /** Returns the log view that this slice was read from. */
   LogView view() {
     return view;
   }
 
-  /** The file; for reading at positions and for sendfile only. */
+  /** Returns the segment's file channel, for positional reads and sendfile only. */
   public FileChannel channel() {
     return segment.channel();
   }
 
-  /** The file's name, for messages. */
+  /** Returns the path of the segment file, for messages. */
   public Path path() {
     return segment.path();
   }
 
-  /** Where the slice begins in the file. */
+  /** Returns the slice's start position in the file. */
   public long position() {
     return position;
   }
 
-  /** How many bytes it has; the last batch may be cut short by them, which receivers expect. */
+  /** Returns the size of the slice, which may end in a partial batch. */
   public int sizeInBytes() {
     return size;
   }
 
-  /** Whether a reader may go on in another segment after this one's. */
+  /** Returns true if the reader's upper offset limit lies in a later segment than this slice. */
   public boolean isBeforeSegmentOf(Isolation isolation) {
     return view.isBeforeSegmentOf(view.limit(isolation), segment.baseOffset());
   }
 
   /**
-   * Whether it can be sent at once, as far as is known: else it may lie on a disk only, and is to
-   * be {@linkplain #bring brought} first, by a thread that can wait.
+   * Returns true if the slice is probably in the page cache. Otherwise a thread that may block
+   * should {@linkplain #bring load it} before it is sent.
    */
   public boolean isAtHand() {
     return segment.warmth().has(position, size, segment.sizeInBytes());
   }
 
-  /** Whether it has been written a moment ago, so that its reader keeps up with the log. */
+  /** Returns true if the slice was appended very recently, meaning that its reader is caught up. */
   public boolean isJustWritten() {
     return segment.warmth().isJustWritten(position, segment.sizeInBytes());
   }
 
   /**
-   * Brings the bytes into the system's memory; may wait for a disk.
+   * Loads the slice into the page cache. May block on disk.
    *
-   * @return true if they were there, and what follows them seems to be; false for a backfill
+   * @return true if it was already cached and the following bytes seem to be; false for a backfill
    */
   public boolean bring() {
     return segment.warmth().bring(path(), channel(), position, size, segment.sizeInBytes());
   }
 
   /**
-   * Brings as many bytes again into memory, those that follow it in its segment; may wait for a
-   * disk.
+   * Prefetches the next slice-sized range of the segment into the page cache. May block on disk.
    */
   public void readAhead() throws IOException {
     int end = position + size;
@@ -92,30 +90,29 @@ public final class LogSlice {
   }
 
   /**
-   * Reads some of its bytes.
+   * Reads part of the slice into a buffer.
    *
-   * @param from where they begin in the slice
-   * @throws IOException if they cannot be read, or the file ends before them
+   * @param from the start position within the slice
+   * @throws IOException if the read fails or the file is too short
    */
   public void readInto(ByteBuf buffer, int from, int bytes) throws IOException {
     for (int done = 0; done < bytes; ) {
       int step = buffer.writeBytes(channel(), (long) position + from + done, bytes - done);
       if (step < 0) {
-        throw new EOFException("the file ends early");
+        throw new EOFException("unexpected end of file");
       }
       done += step;
     }
   }
 
-  /** The segment's first offset, which names its file. */
   public long segmentBaseOffset() {
     return segment.baseOffset();
   }
 
   /**
-   * The batches that it holds completely, by their headers.
+   * Returns the headers of the complete batches in the slice.
    *
-   * @param untilOffset where to stop: batches from there on are not listed
+   * @param untilOffset batches that start at or after this offset are omitted, except the first
    */
   public List<SlicedBatch> batches(long untilOffset) {
     List<SlicedBatch> batches = new ArrayList<>();
@@ -140,20 +137,22 @@ public final class LogSlice {
     return batches;
   }
 
-  /** A part of it, which takes its place: this one must not be released any more. */
+  /**
+   * Returns a sub-slice that takes over this slice's reference, so this slice must not be released.
+   */
   public LogSlice part(int from, int partBytes) {
     return new LogSlice(view, segment, position + from, partBytes);
   }
 
-  /** A part of it beside it: both must be released. */
+  /** Returns a sub-slice with its own reference, so both slices must be released. */
   public LogSlice retainedPart(int from, int partBytes) {
     if (!segment.retain()) {
-      throw new IllegalStateException("slice used after its release: " + this);
+      throw new IllegalStateException("Log slice was used after it was released: " + this);
     }
     return part(from, partBytes);
   }
 
-  /** Lets go of the segment. */
+  /** Releases the reference to the segment. */
   public void release() {
     segment.release();
   }

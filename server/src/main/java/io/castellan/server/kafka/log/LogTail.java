@@ -7,18 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a log that is not open ends, or how the part of it before some offset does. What a crash has
- * torn at its very end does not count, as in a recovery.
+ * Identifies the last batch of a closed log, or the last batch before some offset. A torn write at
+ * the end is ignored, as in recovery.
  *
- * @param endOffset the offset after its last batch, or where it begins if it has none
- * @param bytes the size of that batch; 0 for none
- * @param checksum of that batch; 0 for none
+ * @param endOffset the offset after the batch, or the log's base offset if it has no batches
+ * @param bytes the size of the batch, or 0 if there is none
+ * @param checksum the CRC of the batch, or 0 if there is none
  */
 public record LogTail(long endOffset, int bytes, int checksum) {
 
   /**
-   * Whether all that one directory's log has is also in the other's, as the interrupted end of a
-   * move leaves them: segments may begin elsewhere in a copy, batches are the same.
+   * Returns true if the log in {@code other} contains the last batch of the log in {@code one}, as
+   * after a move that was interrupted at its final step. Segment boundaries may differ.
    */
   public static boolean isWithin(Path one, Path other) {
     LogTail tail = before(Long.MAX_VALUE, one);
@@ -32,7 +32,7 @@ public record LogTail(long endOffset, int bytes, int checksum) {
     return end != null && end.endOffset >= tail.endOffset;
   }
 
-  /** The last batch that ends before an offset; null if what stands there is not sound. */
+  /** Returns the last batch that ends before an offset, or null if the log is corrupt there. */
   private static @Nullable LogTail before(long offset, Path directory) {
     List<Path> files = SegmentDirectory.logFiles(directory);
     long begin = 0;

@@ -9,17 +9,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's log at one moment: what readers on any thread go by. Immutable; the partition's
- * lane publishes another one after each change, and a reader samples it once per read, so that all
- * it sees belongs together.
+ * An immutable snapshot of a partition's log, for readers on any thread. The partition's lane
+ * publishes a new view after each change. A reader takes one view per read, so the offsets and
+ * segments that it sees are consistent.
  *
- * <p>Reads look into files: a few small reads to find the first batch, none for the batches
- * themselves, which are sent from the file.
+ * <p>A read does a few small file reads to find the first batch. The batches themselves are sent
+ * directly from the file.
  */
 public final class LogView {
   /**
-   * So little of the latest appends is searched without the index, which may have no entry for
-   * them, and all its others on a disk.
+   * Recent appends up to this size are scanned without the index, which may have no entry for them
+   * and may not be cached.
    */
   private static final int UNINDEXED_BYTES = 8192;
 
@@ -38,12 +38,12 @@ public final class LogView {
   private final Supplier<LogView> latest;
 
   /**
-   * A view.
+   * Creates a view.
    *
-   * @param truncations how often the end of the log has been cut since it was opened
-   * @param activeMaxTimestamp that of the last segment, as far as it may be seen
-   * @param latest gives the log's newest view, for reads that come after this one has lost a
-   *     segment
+   * @param truncationCount the number of truncations since the log was opened
+   * @param activeMaxTimestamp the largest timestamp in the visible part of the active segment
+   * @param latestView supplies the log's latest view, to retry a read after a segment of this view
+   *     is deleted
    */
   LogView(
       Segment[] segments,
@@ -74,47 +74,49 @@ public final class LogView {
     this.latest = latest;
   }
 
-  /** The first offset that may be read. */
   public long logStartOffset() {
     return logStartOffset;
   }
 
-  /** The offset up to which records are on all replicas in sync: consumers see what is below it. */
+  /**
+   * Returns the offset below which records are replicated to the whole ISR and visible to
+   * consumers.
+   */
   public long highWatermark() {
     return highWatermark;
   }
 
-  /** The offset up to which all transactions have ended, at most the high watermark. */
+  /** Returns the offset below which all transactions are complete, at most the high watermark. */
   public long lastStableOffset() {
     return lastStableOffset;
   }
 
-  /** The offset that the next record gets. */
+  /** Returns the offset of the next record to be appended. */
   public long logEndOffset() {
     return logEndOffset;
   }
 
-  /** The offset up to which the log has been compacted; -1 if it never was. */
+  /** Returns the first dirty offset, or -1 if the log was never compacted. */
   public long cleanedUntil() {
     return cleanedUntil;
   }
 
-  /** How often the log's end has been cut since it was opened. */
+  /** Returns the number of truncations since the log was opened. */
   public int truncations() {
     return truncations;
   }
 
   /**
-   * Whether the log's end has been cut after this view, so that its files may hold other records. A
-   * log that has moved to another directory may say so too.
+   * Returns true if the log was truncated after this view was taken, so its files may now hold
+   * different records. May also return true after a move to another log directory.
    */
   public boolean isCutSince() {
     return latest.get().truncations != truncations;
   }
 
   /**
-   * The largest timestamp of a segment: of the last one as of this view, since the segment knows of
-   * appends before anybody may see them.
+   * Returns a segment's largest timestamp. The active segment's value comes from this view, because
+   * the segment itself already reflects staged appends.
    */
   private long maxTimestamp(int index) {
     return index == segments.length - 1
@@ -122,12 +124,15 @@ public final class LogView {
         : segments[index].maxTimestamp().timestamp();
   }
 
-  /** The segments; not to be changed, and to be held before they are read. */
+  /**
+   * Returns the segments. The caller must not modify the array and must retain a segment before
+   * reading it.
+   */
   Segment[] segments() {
     return segments;
   }
 
-  /** The bytes of all segments. */
+  /** Returns the total size of all segments. */
   public long sizeInBytes() {
     long size = activeBytes;
     for (int i = 0; i < segments.length - 1; i++) {
@@ -136,18 +141,17 @@ public final class LogView {
     return size;
   }
 
-  /** Whether an offset belongs to a segment after the one that begins at a base offset. */
+  /** Returns true if the offset lies in a later segment than the one with the given base offset. */
   boolean isBeforeSegmentOf(long offset, long baseOffset) {
     return baseOffset < segments[segments.length - 1].baseOffset()
         && baseOffset < segments[floorIndex(offset)].baseOffset();
   }
 
-  /** How many segments there are. */
   public int segmentCount() {
     return segments.length;
   }
 
-  /** The offset below which a reader may look. */
+  /** Returns the exclusive upper offset bound for a read at this isolation level. */
   public long limit(Isolation isolation) {
     return switch (isolation) {
       case LOG_END -> logEndOffset;
@@ -157,24 +161,22 @@ public final class LogView {
   }
 
   /**
-   * Finds the batches from an offset on. The first one may begin before the offset, the last one
-   * may be cut short by {@code maxBytes}; they are of one segment, so that there may be more after
-   * them.
+   * Reads batches from one segment, starting with the batch that contains the offset. The result
+   * may end in a partial batch because of {@code maxBytes}, and later segments may have more
+   * records.
    *
-   * @param offset of the first record wanted
-   * @param maxBytes the most to return
-   * @param isolation how far the reader may look
-   * @param wholeFirstBatch whether the first batch is returned whole even if it is larger (KIP-74);
-   *     otherwise nothing is returned then
+   * @param minOneBatch whether to return a first batch larger than {@code maxBytes} in full
+   *     (KIP-74); otherwise nothing is returned in that case
    */
   public LogRead read(long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch) {
     return requireNonNull(read(offset, maxBytes, isolation, wholeFirstBatch, true));
   }
 
   /**
-   * The same, for a thread that may not be able to wait for a disk.
+   * Reads batches, optionally without blocking on disk.
    *
-   * @return null if it cannot, and index or batches that must be looked at may lie on a disk only
+   * @return the result, or null if {@code mayBlock} is false and the index or batch headers may not
+   *     be in the page cache
    */
   public @Nullable LogRead read(
       long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch, boolean mayWait) {
@@ -188,17 +190,19 @@ public final class LogView {
     try {
       return readBelow(limit, offset, maxBytes, wholeFirstBatch, mayWait);
     } catch (SegmentGoneException e) {
-      // Deleted, or compacted, after this view was sampled: only the newest one can tell which.
+      // The segment was deleted or compacted after this view was taken, so retry with the latest
+      // view.
       LogView newest = latest.get();
       if (newest != this) {
         return newest.read(offset, maxBytes, isolation, wholeFirstBatch, mayWait);
       }
-      segments[0].reportProblem(); // unless the log is closed, someone else has deleted a file
+      // unless the log is closed, the file was deleted externally
+      segments[0].reportProblem();
       return LogRead.CLOSED;
     }
   }
 
-  /** Whether a reader finds anything at an offset, given room for it. */
+  /** Returns true if the offset is within the readable range for this isolation level. */
   public boolean hasRecordsAt(long offset, Isolation isolation) {
     return offset >= logStartOffset && offset < limit(isolation);
   }
@@ -225,8 +229,7 @@ public final class LogView {
       if (slice != null) {
         return slice.sizeInBytes() == 0 ? released(slice) : new LogRead(ErrorCode.NONE, slice);
       }
-      // Compaction may have taken all that was left of this segment: the next record is in the next
-      // one.
+      // Compaction may have removed the rest of this segment, so continue with the next one.
     }
     return LogRead.NOTHING;
   }
@@ -236,7 +239,7 @@ public final class LogView {
     return pending != null && pending.isPendingAt(position);
   }
 
-  /** The position of a batch that is not after the one with an offset. */
+  /** Returns the position of a batch at or before the one that contains the offset. */
   private int searchFrom(int index, long offset) {
     if (isOfLastAppend(index, offset)) {
       return lastAppendPosition;
@@ -248,7 +251,10 @@ public final class LogView {
         : Math.max(lately, segment.positionOf(offset));
   }
 
-  /** The same if index and batches seem to be in memory, else {@link Warmth#UNKNOWN}. */
+  /**
+   * Returns the scan start position if the index and batches are probably in the page cache,
+   * otherwise {@link Warmth#UNKNOWN}.
+   */
   private int searchAtHandFrom(int index, long offset) {
     Warmth warmth = segments[index].warmth();
     if (warmth.startOfAppendsWith(offset) != Warmth.UNKNOWN) {
@@ -261,7 +267,10 @@ public final class LogView {
     return warmth.has(from, 1, segments[index].sizeInBytes()) ? from : Warmth.UNKNOWN;
   }
 
-  /** A reader that keeps up wants the last append: no need to look for it. */
+  /**
+   * Returns true if the offset is in the last append, whose position is known. This is the fast
+   * path for caught-up readers.
+   */
   private boolean isOfLastAppend(int index, long offset) {
     return index == segments.length - 1
         && offset >= lastAppendOffset
@@ -282,7 +291,7 @@ public final class LogView {
     }
     int position = from;
     int firstBytes = 0;
-    // Of the last append, the size of the first batch matters only if not all can be returned.
+    // A read of the whole last append does not need the size of its first batch.
     if (!isOfLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
       BatchCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
@@ -293,7 +302,7 @@ public final class LogView {
     }
     int size = Math.min(maxBytes, until - position);
     if (size < firstBytes) {
-      // A part of a batch is of no use to anybody (KIP-74).
+      // Never return only a partial batch (KIP-74).
       size = wholeFirstBatch ? firstBytes : 0;
     }
     Verification pending = segment.verification();
@@ -305,7 +314,8 @@ public final class LogView {
   }
 
   /**
-   * The position in a segment of the first batch at or above an offset, its end if there is none.
+   * Returns the position of the first batch at or above an offset in a segment, or the segment's
+   * end if there is none.
    */
   private int positionOf(long limit, int index) {
     boolean active = index == segments.length - 1;
@@ -318,11 +328,8 @@ public final class LogView {
   }
 
   /**
-   * The transactions that were aborted among what a slice holds, as a Fetch answer of {@code
-   * read_committed} lists them.
-   *
-   * @param fetchOffset the offset that was asked for
-   * @param slice what was found
+   * Returns the aborted transactions that overlap a slice, for a {@code read_committed} Fetch
+   * response.
    */
   public List<AbortedTxn> abortedTxns(long fetchOffset, LogSlice slice) {
     if (slice.view() != this) {
@@ -333,9 +340,9 @@ public final class LogView {
   }
 
   /**
-   * The aborted transactions that touch a range of offsets.
+   * Returns the aborted transactions that overlap an offset range.
    *
-   * @param first the number of the segment that the range begins in
+   * @param first the index of the segment in which the range starts
    */
   List<AbortedTxn> abortedTxns(int first, long fetchOffset, long upper) {
     List<AbortedTxn> aborted = new ArrayList<>();
@@ -363,8 +370,7 @@ public final class LogView {
   }
 
   /**
-   * Finds the first record whose timestamp is at least the one given, in the whole log; null if
-   * there is none.
+   * Returns the first record with a timestamp at or after the given one, or null if there is none.
    */
   public @Nullable FoundOffset offsetForTimestamp(long timestamp) {
     try {
@@ -375,7 +381,10 @@ public final class LogView {
     }
   }
 
-  /** A closed log has no records. In an open one a file was deleted, and "none" would be wrong. */
+  /**
+   * Returns null if the log is closed. In an open log the file was deleted externally, so this
+   * reports it and throws rather than claim that no record matches.
+   */
   private @Nullable FoundOffset goneFromNewest(SegmentGoneException gone) {
     Segment active = segments[segments.length - 1];
     if (!active.retain()) {
@@ -399,9 +408,9 @@ public final class LogView {
   }
 
   /**
-   * Finds the first record that has the largest timestamp of the log (KIP-734); null if no record
-   * has any. It may lie before the log's start while its segment is there: no index knows the
-   * largest of the rest.
+   * Returns the first record with the log's largest timestamp (KIP-734), or null if no record has a
+   * timestamp. The record may be below the log start offset while its segment exists, because the
+   * index stores only each segment's maximum.
    */
   public @Nullable FoundOffset offsetOfMaxTimestamp() {
     int largest = -1;
@@ -441,13 +450,14 @@ public final class LogView {
   }
 
   /**
-   * The first offsets of segments, as ListOffsets of version 0 lists them: latest first, from the
-   * newest segment on that was last written at or before a time. The log's end counts as one more
-   * segment, written now.
+   * Returns segment base offsets for ListOffsets v0, in descending order, starting with the newest
+   * segment last modified at or before the timestamp. The log end offset counts as one more
+   * segment, modified now.
    *
-   * @param timestamp in ms; -1 for the latest, -2 for the earliest
-   * @param most how many at most
-   * @param isolation up to where who asks may see; what lies beyond is shown as that limit
+   * @param timestamp the time in ms; -1 for latest, -2 for earliest
+   * @param maxCount the maximum number of offsets
+   * @param isolation the caller's isolation level; offsets beyond its limit are replaced by that
+   *     limit
    */
   public List<Long> segmentOffsetsBefore(
       long timestamp, int most, Isolation isolation, long nowMs) {
@@ -476,20 +486,17 @@ public final class LogView {
     return seen;
   }
 
-  /**
-   * The end of a leader epoch (KIP-101): the epoch found and its end offset, both -1 if it is not
-   * known.
-   */
+  /** Returns the matching leader epoch and its end offset (KIP-101), both -1 if unknown. */
   public LeaderEpochs.Entry endOffsetForEpoch(int epoch) {
     return LeaderEpochs.endOffsetFor(leaderEpochs, epoch, logEndOffset);
   }
 
-  /** The leader epoch that wrote an offset, -1 if it is not known. */
+  /** Returns the leader epoch that contains an offset, or -1 if unknown. */
   public int leaderEpochOf(long offset) {
     return LeaderEpochs.epochOf(leaderEpochs, offset);
   }
 
-  /** The newest leader epoch that the log knows, -1 if none. */
+  /** Returns the log's latest leader epoch, or -1 if there is none. */
   public int latestLeaderEpoch() {
     return leaderEpochs.isEmpty()
         ? LeaderEpochs.UNDEFINED_EPOCH
@@ -497,15 +504,16 @@ public final class LogView {
   }
 
   /**
-   * Whether an earlier leader may have shown more than this one does yet, as long as the high
-   * watermark is before the newest epoch: then nobody can say where the log ends for consumers.
+   * Returns true while the high watermark is below the start of the latest leader epoch. A previous
+   * leader may then have exposed a higher one, so the latest offset cannot be reported to
+   * consumers.
    */
   public boolean isBehindEarlierLeaders() {
     return !leaderEpochs.isEmpty()
         && highWatermark < leaderEpochs.get(leaderEpochs.size() - 1).startOffset();
   }
 
-  /** The segment that an offset belongs to: the last one that does not begin after it. */
+  /** Returns the index of the last segment whose base offset is at or below the offset. */
   int floorIndex(long offset) {
     int low = 0;
     int high = segments.length - 1;

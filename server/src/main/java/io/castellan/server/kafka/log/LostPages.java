@@ -7,9 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Tells what a cut of the power leaves from other damage: a file system that had given a file its
- * size, but not all of its pages, reads zeros where they are missing, from the end of what the page
- * held when it was last written to the end of the page.
+ * Distinguishes a power loss from other corruption. If the file size reached the disk but some
+ * pages did not, the file reads as zeros from the last flushed byte to the end of that page.
  */
 final class LostPages {
   private static final int PAGE_BYTES = 4096;
@@ -17,11 +16,7 @@ final class LostPages {
 
   private LostPages() {}
 
-  /**
-   * Whether pages are missing from a batch that is not sound.
-   *
-   * @param position of the batch
-   */
+  /** Returns true if the corrupt batch at this position contains zero-filled lost pages. */
   static boolean in(Segment segment, int position) {
     int size = segment.sizeInBytes();
     int left = size - position - RecordBatch.LOG_OVERHEAD;
@@ -29,7 +24,7 @@ final class LostPages {
       return false;
     }
     int length = read(segment, position + Long.BYTES, Integer.BYTES).getInt();
-    // A length that cannot be is damage of another kind, unless it is zeros too.
+    // An impossible length is another kind of corruption, unless the header itself is zeroed.
     int until = position + RecordBatch.LOG_OVERHEAD + (length < 0 || length > left ? 0 : length);
     for (int from = position; from < until; ) {
       int pageEnd = Math.min(size, (from / PAGE_BYTES + 1) * PAGE_BYTES);
@@ -42,10 +37,8 @@ final class LostPages {
   }
 
   /**
-   * Whether the file ends within its last batch, rather than that the batch's length is damaged:
-   * with the length that there is room for, its checksum would be right.
-   *
-   * @param position of the batch, whose length is more than is left
+   * Returns true if the file really ends inside the batch at this position. Returns false if only
+   * the length field is corrupt, in which case the remaining bytes match the CRC.
    */
   static boolean isCutShort(Segment segment, int position) {
     int size = segment.sizeInBytes();

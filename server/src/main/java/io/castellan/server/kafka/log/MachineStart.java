@@ -11,23 +11,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells whether the machine went down under a broker, so that records which the disk had not got
- * are gone. A broker that was merely killed has lost none: what it had written the system still
- * writes.
+ * Detects whether the host crashed while a broker was running, in which case unflushed records may
+ * be lost. A process crash alone loses nothing, because the kernel still writes out the page cache.
  *
- * <p>Linux gives each start of a machine an id, and a file in every log directory keeps the one of
- * the last broker's until that has closed its logs. Where there is no such id, each process makes
- * one up, so that every unclean stop counts as a power loss. Other reasons why records may be
- * missing are recorded as a text in place of the id.
+ * <p>Linux assigns an id to each boot. A file in each log directory holds the current boot id until
+ * the broker shuts down cleanly. On systems without a boot id, each process generates its own, so
+ * every unclean shutdown counts as a power loss. Other causes of possible data loss are recorded as
+ * a marker text in place of the id.
  */
 public final class MachineStart {
   private static final Logger log = LoggerFactory.getLogger(MachineStart.class);
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-  /** The file's name. */
+  /** The name of the file that holds the boot id. */
   public static final String MARK = ".castellan_machine_start";
 
-  /** In place of an id: no start of a machine has it. */
+  /** Written in place of a boot id to record possible data loss. It never matches a real id. */
   private static final String NO_ID = "records may be lacking";
 
   private static final String UNKNOWN = "no boot id: ";
@@ -37,30 +36,33 @@ public final class MachineStart {
   private MachineStart() {}
 
   /**
-   * Whether a directory was last used during another start of the machine, which ended under the
-   * broker unless that had closed its logs.
+   * Returns true if the directory holds a boot id other than the current one, meaning that the host
+   * went down before the broker had closed its logs.
    */
   static boolean hasChanged(Path directory) {
     String before = file(directory).read();
     return before != null && !before.equals(id());
   }
 
-  /** Returns whether a reboot cannot be told from a restart of the process. */
+  /**
+   * Returns true if the system has no boot id, so a reboot cannot be distinguished from a process
+   * restart.
+   */
   static boolean isUnknown() {
     return ID.startsWith(UNKNOWN);
   }
 
-  /** Returns whether a directory says under which start of the machine it was last used. */
+  /** Returns true if the directory has a boot id file. */
   static boolean isMarked(Path directory) {
     return file(directory).read() != null;
   }
 
   /**
-   * A broker runs on a directory during this start of the machine.
+   * Records the current boot id in a log directory.
    *
-   * @param unseen what lies in it and has not been looked at since it started: that keeps the id of
-   *     before for itself, until it is {@linkplain #forget looked at}
-   * @return false if that could not be written
+   * @param unopenedLogs partition directories that have not been recovered; each gets a copy of the
+   *     previous boot id until it is {@linkplain #forget recovered}
+   * @return false if the file could not be written
    */
   static boolean mark(Path directory, Collection<Path> unseen) {
     String now = id();
@@ -76,14 +78,17 @@ public final class MachineStart {
       }
       return true;
     } catch (StorageException failed) {
-      log.warn("{}; a power loss will not be told from a kill", failed.getMessage());
+      log.warn(
+          "Failed to record the boot id; the next startup cannot distinguish a power loss from a"
+              + " process crash reason={}",
+          failed.getMessage());
       return false;
     }
   }
 
   /**
-   * The next start is to take a directory for one whose machine went down. Not forced: should the
-   * machine go down, that is true, and a disk that fails is not to be waited for.
+   * Makes the next startup treat the directory as if the host had crashed. The file is not fsynced:
+   * a real host crash has the same effect, and a failing disk must not block the caller.
    */
   static void distrust(Path directory) {
     Path file = file(directory).path();
@@ -91,13 +96,14 @@ public final class MachineStart {
       Files.writeString(file, NO_ID);
     } catch (IOException failed) {
       log.warn(
-          "Cannot record that the directory may have lost writes. The next start verifies its unflushed batches in the background file={} reason={}",
+          "Cannot record that the directory may have lost writes. The next start verifies its"
+              + " unflushed batches in the background file={} reason={}",
           file,
           failed.toString());
     }
   }
 
-  /** What the machine's end has left of a directory is known, or would take nothing from it. */
+  /** Deletes the boot id file, once the directory has been recovered or has no unflushed data. */
   static void forget(Path directory) {
     SegmentFiles.delete(file(directory).path());
   }
@@ -106,7 +112,7 @@ public final class MachineStart {
     return new Checkpoint(directory.resolve(MARK));
   }
 
-  /** The id of this start of the machine, or of this process if there is none. */
+  /** Returns the current boot id, or an id unique to this process if the system has none. */
   static String id() {
     return ID;
   }

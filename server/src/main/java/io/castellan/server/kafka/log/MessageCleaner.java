@@ -11,11 +11,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.BitSet;
 
 /**
- * Decides what a compaction leaves of a message, or a compressed set of them, of magic 0 or 1, and
- * writes that. These formats have no place for a horizon: a tombstone goes once its segment is
- * older than what was compacted before it by more than {@code delete.retention.ms}.
+ * Compacts one message or compressed message set of magic 0 or 1. These formats have no delete
+ * horizon field, so a tombstone is removed once its segment is at least {@code delete.retention.ms}
+ * older than the last clean segment.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 final class MessageCleaner {
   private final OffsetMap map;
@@ -30,9 +30,9 @@ final class MessageCleaner {
   }
 
   /**
-   * Writes what stays of an entry, which may be nothing.
+   * Writes the retained messages of an entry, if any.
    *
-   * @throws InvalidRecordException if the entry cannot be read: then it must not be lost
+   * @throws InvalidRecordException if the entry is corrupt, in which case it must not be dropped
    */
   void clean(Records entry, ByteBuf out) throws InvalidRecordException {
     kept.clear();
@@ -52,7 +52,7 @@ final class MessageCleaner {
 
   private boolean stays(Record record) {
     if (record.offset() > map.latestOffset()) {
-      return true; // the map was full before it came to this one
+      return true; // the offset map filled up before reaching this record
     }
     ByteBuf key = record.key();
     return key != null

@@ -12,15 +12,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose a log directory is: the file {@code meta.properties}.
+ * The {@code meta.properties} file, which ties a log directory to a broker and a cluster.
  *
- * @param brokerId -1 if the file does not say
- * @param clusterId null if the file does not say
- * @param others keys that mean nothing to a broker on ZooKeeper, kept when the file is written
- *     again
+ * @param brokerId the broker id, or -1 if absent
+ * @param clusterId the cluster id, or null if absent
+ * @param otherProperties keys unused in ZooKeeper mode, which are preserved when the file is
+ *     rewritten
  */
 public record MetaProperties(int brokerId, @Nullable String clusterId, Map<String, String> others) {
-  /** The file's name. */
+  /** The name of the file. */
   public static final String FILE = "meta.properties";
 
   private static final String VERSION = "version";
@@ -28,10 +28,10 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
   private static final String CLUSTER_ID = "cluster.id";
 
   /**
-   * Reads the file of a directory; null if there is none.
+   * Reads the file from a log directory, or returns null if it does not exist.
    *
-   * @throws StorageException if it is of another version: version 1 belongs to KRaft, whose
-   *     directories a broker on ZooKeeper must not touch
+   * @throws StorageException if the version is not 0; version 1 is a KRaft directory, which a
+   *     ZooKeeper-mode broker must not modify
    */
   static @Nullable MetaProperties read(Path directory) {
     Path file = directory.resolve(FILE);
@@ -51,7 +51,11 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
     }
     if (!version.equals("0")) {
       throw StorageException.corrupt(
-          file, "version: " + version + " (expected: 0, a broker on ZooKeeper)");
+          file,
+          "version: "
+              + version
+              + " (expected: 0, a broker on ZooKeeper). Version 1 is a KRaft directory; set"
+              + " log.dirs to a different directory");
     }
     Map<String, String> others = new TreeMap<>();
     for (String key : properties.stringPropertyNames()) {
@@ -64,15 +68,17 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
   }
 
   /**
-   * Not rebuilt, since only this file keeps a broker from serving another broker's or cluster's
-   * logs.
+   * Returns the error for a corrupt file. The file is not rebuilt, because only it stops a broker
+   * from serving the logs of another broker or cluster.
    */
   private static StorageException damaged(Path file, String problem) {
     return StorageException.corrupt(
         file,
         "the file is empty or damaged ("
             + problem
-            + "). Check that broker.id is set to the id that this directory was used with and that zookeeper.connect names its cluster, then delete the file; it is written again at the next start");
+            + "). Check that broker.id is set to the id that this directory was used with and that"
+            + " zookeeper.connect names its cluster, then delete the file; it is written again at"
+            + " the next start");
   }
 
   private static int brokerId(Properties properties, Path file) {
@@ -84,7 +90,7 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
     }
   }
 
-  /** Replaces the file of a directory; on disk when this returns. */
+  /** Durably replaces the file in a log directory. */
   void write(Path directory, long nowMs) {
     StringBuilder text = new StringBuilder("#\n#").append(Instant.ofEpochMilli(nowMs)).append('\n');
     if (clusterId != null) {

@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * An offset for each of many partitions, in one of the checkpoint files of a log directory: lines
- * of topic, partition, offset.
+ * A checkpoint file that stores one offset per partition, as lines of topic, partition and offset.
  */
 final class OffsetCheckpoint {
   private final Checkpoint checkpoint;
@@ -20,7 +19,7 @@ final class OffsetCheckpoint {
     checkpoint = new Checkpoint(file);
   }
 
-  /** Reads the file; a missing one is empty. */
+  /** Reads the offsets. A missing file yields an empty map. */
   Map<TopicPartition, Long> read() {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     for (String[] line : CheckpointText.read(checkpoint, 3)) {
@@ -32,7 +31,7 @@ final class OffsetCheckpoint {
     return offsets;
   }
 
-  /** Replaces the file; on disk when this returns. */
+  /** Durably replaces the file. */
   void write(Map<TopicPartition, Long> offsets) {
     List<String> lines = new ArrayList<>(offsets.size());
     new TreeMap<>(offsets)

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * From offsets to positions: the {@code .index} file of a segment. An entry says that every batch
- * that ends after its offset begins at its position or later.
+ * A segment's {@code .index} file, which maps offsets to file positions. Every batch that ends
+ * after an entry's offset starts at or after the entry's position.
  *
  * <pre>
  * relativeOffset int32 (to the base offset), position int32 (in the .log file)
@@ -20,17 +20,14 @@ final class OffsetIndex extends SparseIndex {
     super(path, baseOffset, ENTRY_BYTES, onOpen);
   }
 
-  /**
-   * Whether the first and the last entry are where they can be, given the size of the segment's
-   * file.
-   */
+  /** Returns true if the first and last entries are plausible for a log file of this size. */
   boolean isSane(long logBytes) {
     int count = count();
     if (count == 0) {
       lastOffset = -1;
       return true;
     }
-    // A preallocated tail of zeros, as an unclean stop leaves it, shows in the last entry.
+    // A preallocated tail of zeros, left by an unclean shutdown, shows up in the last entry.
     ByteBuffer last = entry(count - 1);
     int relative = last.getInt(0);
     int position = last.getInt(4);
@@ -41,12 +38,12 @@ final class OffsetIndex extends SparseIndex {
         && (count == 1 || relative > entry(0).getInt(0));
   }
 
-  /** The offset of the last entry, or -1. */
+  /** Returns the offset of the last entry, or -1 if the index is empty. */
   long lastOffset() {
     return lastOffset;
   }
 
-  /** Appends an entry unless its offset is already there. */
+  /** Appends an entry unless the offset is at or below the last indexed offset. */
   void append(long offset, int position) {
     if (offset <= lastOffset) {
       return;
@@ -56,25 +53,28 @@ final class OffsetIndex extends SparseIndex {
     lastOffset = offset;
   }
 
-  /** Whether another entry would make the file larger than it may be. */
+  /** Returns true if another entry would exceed {@code maxBytes}. */
   boolean isFull(int maxBytes) {
     return count() >= maxBytes / ENTRY_BYTES;
   }
 
-  /** Where to begin to look for the batch that holds an offset: a position in the file. */
+  /** Returns the file position from which to scan for the batch that contains an offset. */
   int lookup(long offset) {
     long relative = offset - baseOffset;
     int found = floor(entry -> entry.getInt(0) <= relative);
     return found < 0 ? 0 : entry(found).getInt(4);
   }
 
-  /** An offset that everything before a position is below, or -1 if the index knows none. */
+  /**
+   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
+   * has none.
+   */
   long boundAt(int position) {
     int number = floor(entry -> entry.getInt(4) < position) + 1;
     return number >= count() ? -1 : baseOffset + entry(number).getInt(0) + 1;
   }
 
-  /** Drops the entries of offsets at or above this one. */
+  /** Removes the entries at or above an offset. */
   void truncateTo(long offset) {
     long relative = offset - baseOffset - 1;
     truncateTo(floor(entry -> entry.getInt(0) <= relative) + 1);

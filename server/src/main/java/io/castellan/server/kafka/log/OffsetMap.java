@@ -9,17 +9,17 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * From keys to the offset of the last record that has each: what a compaction has to know.
+ * Maps each key to the offset of its latest record, for compaction.
  *
- * <p>Keys are kept as their MD5 only, as in stock, 24 bytes an entry with the offset: two keys of
- * one hash would count as one, which at 128 bits does not happen by chance. The table is open,
- * grows from small to the slots that it may have, and is full at its load factor: a compaction then
- * ends where the map does, and goes on from there the next time.
+ * <p>As in Apache Kafka, only the MD5 hash of a key is stored, for 24 bytes per entry. Two keys
+ * with the same hash would count as one, which does not happen by chance at 128 bits. The table
+ * uses open addressing and grows on demand. When it reaches its load factor at full size, the
+ * compaction stops at that offset and the next pass continues from there.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 final class OffsetMap {
-  /** What an entry costs: the hash and the offset. */
+  /** The size of an entry: a 16-byte hash and an 8-byte offset. */
   static final int ENTRY_BYTES = 24;
 
   private static final int LONGS = ENTRY_BYTES / Long.BYTES;
@@ -39,27 +39,27 @@ final class OffsetMap {
   private long latestOffset = -1;
 
   /**
-   * An empty map.
+   * Creates an empty map.
    *
-   * @param maxBytes what the table may take
-   * @param loadFactor how much of that may be in use, up to 1
+   * @param maxBytes the maximum size of the table
+   * @param loadFactor the fraction of the table that may be used, up to 1
    */
   OffsetMap(long maxBytes, double loadFactor) {
-    // One array holds the table: at most some 16 GiB, which nobody gives to it.
+    // The table is one array, which limits it to about 16 GiB.
     this.maxSlots =
         (int) Math.max(2, Math.min(maxBytes / ENTRY_BYTES, Integer.MAX_VALUE / LONGS - 8));
-    // A free slot is what ends the search for a key that is not there.
+    // Keep one slot free, so that a probe for a missing key terminates.
     this.fullAt = (int) Math.min(maxSlots * loadFactor, maxSlots - 1);
     this.slots = Math.min(FIRST_SLOTS, maxSlots);
     this.table = new long[slots * LONGS];
     try {
       this.digest = MessageDigest.getInstance("MD5");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has MD5", e);
+      throw new IllegalStateException("The JVM does not provide the MD5 digest", e);
     }
   }
 
-  /** Forgets everything, and gives the memory back. */
+  /** Removes all entries and shrinks the table to its initial size. */
   void clear() {
     slots = Math.min(FIRST_SLOTS, maxSlots);
     table = new long[slots * LONGS];
@@ -67,33 +67,30 @@ final class OffsetMap {
     latestOffset = -1;
   }
 
-  /** How many keys there are. */
+  /** Returns the number of keys. */
   int count() {
     return count;
   }
 
-  /** Whether no more keys may be put in. */
+  /** Returns true if no more keys can be added. */
   boolean isFull() {
     return count >= fullAt;
   }
 
-  /** The offset up to which, inclusively, the map knows the log; -1 if it knows nothing. */
+  /** Returns the last offset that the map covers, or -1 if it covers none. */
   long latestOffset() {
     return latestOffset;
   }
 
-  /** The map knows the log up to an offset, inclusively. */
+  /** Records that the map covers the log up to and including this offset. */
   void advanceTo(long offset) {
     latestOffset = Math.max(latestOffset, offset);
   }
 
-  /**
-   * Remembers that a key's last record is at an offset, larger than any before. The map must not be
-   * full.
-   */
+  /** Records a key's latest offset. Offsets must ascend, and the map must not be full. */
   void put(ByteBuf key, long offset) {
     if (isFull()) {
-      throw new IllegalStateException("put into a map that is full: " + count);
+      throw new IllegalStateException("Cannot add a key to a full offset map, size: " + count);
     }
     if (slots < maxSlots && count >= slots * GROW_AT) {
       grow();
@@ -105,12 +102,12 @@ final class OffsetMap {
       table[at + 1] = (long) LONG.get(hash, Long.BYTES);
       count++;
     }
-    // One more, so that 0 says that the slot is free.
+    // Store offset + 1, so that 0 marks a free slot.
     table[at + 2] = offset + 1;
     latestOffset = offset;
   }
 
-  /** The offset of a key's last record, -1 if the map does not know the key. */
+  /** Returns the offset of a key's latest record, or -1 if the key is absent. */
   long get(ByteBuf key) {
     hash(key);
     return table[
@@ -118,7 +115,10 @@ final class OffsetMap {
         - 1;
   }
 
-  /** Where a hash is, or a free place for it. The table is never full. */
+  /**
+   * Returns the array index of the hash, or of the free slot for it. The table always has a free
+   * slot.
+   */
   private static int find(long[] in, int slots, long high, long low) {
     int slot = (int) Long.remainderUnsigned(low, slots);
     while (true) {
@@ -147,7 +147,7 @@ final class OffsetMap {
     try {
       digest.digest(hash, 0, HASH_BYTES);
     } catch (DigestException e) {
-      throw new IllegalStateException("MD5 has 16 bytes", e);
+      throw new IllegalStateException("MD5 digest does not fit in 16 bytes", e);
     }
   }
 }

@@ -13,26 +13,24 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Bounds how many segments of a lane's logs have files open. Segments open theirs when they are
- * first needed; when there are too many, those that have not been used for longest, nearly, are
- * closed, and open again when they are needed again. So a broker with more logs than it may have
- * open files needs no more than those in use at a time.
+ * Limits how many of a lane's segments have open files. A segment opens its files on first use.
+ * Over the limit, the least recently used segments are closed and reopen on demand, so a broker can
+ * host more logs than it has file descriptors.
  *
- * <p>Nearly: the segments stand in a queue in the order in which they were opened, and one that was
- * used since it was last looked at goes to its end once more (the "clock" of paging systems). Exact
- * order would cost every read a write that others wait for.
+ * <p>Recency is approximated with the CLOCK (second chance) algorithm, because exact LRU order
+ * would add a contended write to every read.
  *
- * <p>Any thread may open a file; closing is for the lane, since only it knows that nothing is being
- * appended.
+ * <p>Any thread may open a file. Only the lane closes files, because only it knows that no append
+ * is in progress.
  */
 public final class OpenFiles {
-  /** A segment has three: records, offset index, time index. */
+  /** The log file, the offset index and the time index. */
   private static final int FILES_PER_SEGMENT = 3;
 
-  /** Without bound. */
+  /** A cache that never closes files. */
   static final OpenFiles UNBOUNDED = new OpenFiles(Integer.MAX_VALUE, Runnable::run);
 
-  /** How many stay open when connections hold the rest of the descriptors. */
+  /** The number of segments kept open when connections have exhausted the file descriptors. */
   private static final int SEGMENTS_WHEN_EXHAUSTED = 4;
 
   private static final int LEAST_SEGMENTS = 64;
@@ -48,15 +46,19 @@ public final class OpenFiles {
   private final Set<Path> reported = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param most how many segments may have files open; for a moment there may be more
-   * @param lane the owner of the logs
+   * Creates a cache that ignores repair requests.
+   *
+   * @param maxOpenSegments the limit on segments with open files, which may be exceeded briefly
+   * @param lane the lane that owns the logs
    */
   public OpenFiles(int most, Executor lane) {
     this(most, lane, directory -> {});
   }
 
   /**
-   * @param repair receives, on the lane, the directory of a log that has a missing or damaged file
+   * Creates a cache.
+   *
+   * @param repair called on the lane with the directory of a log that has a missing or corrupt file
    */
   public OpenFiles(int most, Executor lane, Consumer<Path> repair) {
     this.most = most;
@@ -65,8 +67,8 @@ public final class OpenFiles {
   }
 
   /**
-   * How many segments this process may have open: half of the files that the system lets it open,
-   * the rest is for connections.
+   * Returns the process-wide limit on open segments. They may use half of the file descriptor
+   * limit, leaving the rest for connections.
    */
   public static int mostSegments() {
     long files =
@@ -76,12 +78,15 @@ public final class OpenFiles {
     return (int) Math.max(LEAST_SEGMENTS, Math.min(MOST_SEGMENTS, files / 2 / FILES_PER_SEGMENT));
   }
 
-  /** How many segments have files open. */
+  /** Returns the number of segments with open files. */
   public int count() {
     return count.get();
   }
 
-  /** A file of the log in a directory is missing or damaged. Any thread. */
+  /**
+   * Schedules a repair of the log in this directory, which has a missing or corrupt file.
+   * Thread-safe.
+   */
   void onProblem(Path directory) {
     if (reported.add(directory)) {
       lane.execute(
@@ -92,7 +97,7 @@ public final class OpenFiles {
     }
   }
 
-  /** A segment has opened its first file. Any thread. */
+  /** Registers a segment that has opened its first file. Thread-safe. */
   void onOpened(Segment segment) {
     if (most == Integer.MAX_VALUE) {
       return;
@@ -104,7 +109,7 @@ public final class OpenFiles {
     }
   }
 
-  /** A segment that had files open is closed for good. Any thread. */
+  /** Unregisters an open segment that has been closed permanently. Thread-safe. */
   void onClosed(Segment segment) {
     if (most != Integer.MAX_VALUE && opened.remove(segment)) {
       count(-1);
@@ -123,7 +128,7 @@ public final class OpenFiles {
 
   private void closeSome() {
     closing.set(false);
-    int looks = 2 * count.get(); // the second look at one counts whatever it was used for
+    int looks = 2 * count.get(); // the second round evicts even recently used segments
     for (int i = 0; i < looks && isOverLimit(); i++) {
       Segment segment = opened.poll();
       if (segment == null) {

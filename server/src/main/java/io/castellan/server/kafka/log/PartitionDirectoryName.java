@@ -7,28 +7,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the name of a directory below a log directory says.
+ * The parsed name of a subdirectory of a log directory.
  *
- * @param state what the directory is
- * @param topicPartition whose it is, null unless it is live or future: other names may have been
- *     cut
+ * @param state the kind of directory
+ * @param topicPartition the partition of a live or future log; otherwise null, because other names
+ *     may be truncated
  */
 record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartition) {
-  /** What a directory is. */
+  /** The kinds of subdirectory in a log directory. */
   enum State {
-    /** {@code topic-3}: a log. */
+    /** {@code topic-3}: a partition's current log. */
     LIVE,
     /** {@code topic-3.<32 hex>-delete}: a log that is being deleted. */
     DELETING,
-    /** {@code topic-3.<32 hex>-future}: a log that is being copied here from another directory. */
+    /** {@code topic-3.<32 hex>-future}: a log that is being copied from another log directory. */
     FUTURE,
-    /** {@code topic-3.<32 hex>-stray}: set aside for the operator to look at. */
+    /** {@code topic-3.<32 hex>-stray}: a log that is kept for the operator but not served. */
     STRAY,
-    /** A directory of another kind, that is left alone. */
+    /** Any other directory, which is ignored. */
     FOREIGN
   }
 
-  /** What file systems allow, in bytes; topics have ASCII names. */
+  /** The file name limit in bytes, which equals characters because topic names are ASCII. */
   static final int MAX_LENGTH = 255;
 
   private static final Pattern MARKED =
@@ -60,20 +60,20 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
     }
   }
 
-  /** The name of the copy that a partition's log is moved by. */
+  /** Returns the directory name of a partition's future log. */
   static String future(TopicPartition partition, UUID unique) {
     return partition + "." + unique.toString().replace("-", "") + "-future";
   }
 
-  /**
-   * The name under which a partition's directory is deleted: the topic's part is cut where it would
-   * become too long.
-   */
+  /** Returns the directory name of a log marked for deletion, truncating the topic name to fit. */
   static String deleting(TopicPartition partition, UUID unique) {
     return marked(partition, unique, "-delete");
   }
 
-  /** The name under which a log of another topic with the same name is kept. */
+  /**
+   * Returns the directory name of a stray log, which belongs to an earlier topic with the same
+   * name.
+   */
   static String stray(TopicPartition partition, UUID unique) {
     return marked(partition, unique, "-stray");
   }

@@ -20,21 +20,21 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The log of one partition: a directory of segments, appended at the end, cut at the start.
+ * The log of one partition: a directory of segments, appended at the end and deleted from the
+ * start.
  *
- * <p>Owner: one storage lane. All methods but {@link #view} belong to it, and check that they are
- * called by it. It has no lock, no thread and no clock of its own: time is an argument, slow work
- * ({@link #pendingFlush}) is handed out, and other threads read through the {@link LogView} which
- * each change publishes.
+ * <p>Owned by one storage lane. All methods except {@link #view} and those marked thread-safe must
+ * run on that lane. The log has no lock, thread or clock: time is passed in, slow work is handed
+ * out as a task ({@link #pendingFlush}), and other threads read through the {@link LogView}
+ * published after each change.
  *
- * <p>What has been appended is with the operating system when the call returns: the death of the
- * process loses nothing of it. It is on the disk after a flush, which {@code flush.messages} and
- * {@code flush.ms} demand, or a roll leads to; otherwise replication is what protects from the loss
- * of a machine, as in stock.
+ * <p>Appended records are in the page cache when the call returns, so they survive a process crash.
+ * They are fsynced as {@code flush.messages} and {@code flush.ms} require, or after a roll. Until
+ * then, replication protects them against a host crash, as in Apache Kafka.
  *
- * <p>Wrong records are answered with a value. After a {@linkplain StorageException#isRetriable
- * retriable} {@link StorageException} the log is consistent and stays in use. Any other means that
- * the files cannot be trusted any more.
+ * <p>Invalid records produce an error result, not an exception. After a {@linkplain
+ * StorageException#isRetriable retriable} {@link StorageException} the log is consistent and
+ * usable. After any other, its files can no longer be trusted.
  */
 public final class PartitionLog {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionLog.class);
@@ -62,13 +62,13 @@ public final class PartitionLog {
   /** Whether indexes and producer state still describe records that a truncation has removed. */
   private boolean truncationPending;
 
-  /** Whether a repair has changed the segments, and the result is not on disk yet. */
+  /** Whether a repair has changed the segments and the result has not been fsynced yet. */
   private boolean repairPending;
 
-  /** Whether a segment may still have a {@link Verification}. */
+  /** Whether a segment may still have a pending {@link Verification}. */
   private boolean verifying;
 
-  /** The log end offset when the active segment's file was last seen in the directory. */
+  /** The log end offset when the active segment's file was last confirmed to exist. */
   private long checkedEnd;
 
   private long nextRetentionWarningMs;
@@ -77,7 +77,7 @@ public final class PartitionLog {
   private volatile LogView view;
   private volatile @Nullable PartitionLog successor;
 
-  /** A log as {@link LogRecovery} has found it. */
+  /** Creates a log from the result of {@link LogRecovery}. */
   PartitionLog(
       LogRecovery.Opened opened, LogConfig config, DeletionQueue deletions, Runnable ownerCheck) {
     this.topicPartition = opened.topicPartition();
@@ -102,22 +102,21 @@ public final class PartitionLog {
         offsets.view(segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
   }
 
-  /** Whose log it is. */
   public TopicPartition topicPartition() {
     return topicPartition;
   }
 
-  /** Where it lies. */
+  /** Returns the partition's directory. */
   public Path directory() {
     return directory;
   }
 
-  /** What readers on any thread go by. */
+  /** Returns the latest snapshot of the log. Thread-safe. */
   public LogView view() {
     return view;
   }
 
-  /** Another log takes its place: who still reads in a view of this one goes on there. */
+  /** Redirects readers of this log's views to the log that replaces it. */
   public void replacedBy(PartitionLog next) {
     ownerCheck.run();
     successor = next;
@@ -128,42 +127,41 @@ public final class PartitionLog {
     return next == null ? view : next.latestView();
   }
 
-  /** The topic's configuration as the log goes by it. */
   public LogConfig config() {
     return config;
   }
 
-  /** Counts the files that it has open among those of its lane. */
+  /** Registers the log's segments with its lane's cache of open files. */
   public void countIn(OpenFiles all) {
     segments.countIn(all);
   }
 
-  /** Sets the partition that the log serves. */
+  /** Sets the partition that owns the log. */
   public void ownedBy(LogOwner partition) {
     owner = partition;
   }
 
   /**
-   * The high watermark that the checkpoint had when the log was opened. Above the log's end it
-   * proves a loss.
+   * Returns the checkpointed high watermark at the time of loading. A value above the log end
+   * offset proves that records were lost.
    */
   public long checkpointedHighWatermark() {
     return checkpointedHighWatermark;
   }
 
-  /** Takes another configuration. */
+  /** Applies a new topic config. */
   public void updateConfig(LogConfig newConfig) {
     ownerCheck.run();
     config = newConfig;
     rollAge.choose(config);
   }
 
-  /** The offset that the next record gets; what is staged counts. */
+  /** Returns the offset of the next record, including staged appends. */
   public long logEndOffset() {
     return offsets.end;
   }
 
-  /** The offset up to which everything is on disk: what a recovery need not look at. */
+  /** Returns the offset below which the log is fsynced and verified, and needs no recovery. */
   public long recoveryPoint() {
     Verification pending = pendingVerification();
     return Math.min(
@@ -171,8 +169,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Returns the check of the batches that recovery has skipped, to be run on another thread; null
-   * if there is none.
+   * Returns the pending CRC check of the batches that recovery skipped, or null. The caller runs it
+   * on another thread.
    */
   public @Nullable Verification pendingVerification() {
     if (verifying) {
@@ -187,29 +185,26 @@ public final class PartitionLog {
     return null;
   }
 
-  /** Returns where lines about this log go. */
   PartitionLogger logger() {
     return owner.logger();
   }
 
-  /** The offset up to which consumers see. */
   public long highWatermark() {
     return offsets.highWatermark;
   }
 
-  /** Whether it was closed, perhaps because its topic was deleted. Any thread. */
+  /** Returns true if the log is closed, for example because its topic was deleted. Thread-safe. */
   public boolean isClosed() {
     return closed;
   }
 
-  /** The first offset. */
   public long logStartOffset() {
     return offsets.start;
   }
 
-  /** What the checkpoints of the log directory are to say of this log. */
+  /** Returns the offsets to write to the log directory's checkpoints. */
   public LogDirectory.Positions positions() {
-    ownerCheck.run(); // none of this depends on what waits to be written
+    ownerCheck.run(); // no commit is needed: these offsets do not depend on staged appends
     boolean named = offsets.start <= segments.first().baseOffset();
     return new LogDirectory.Positions(
         topicPartition,
@@ -220,10 +215,10 @@ public final class PartitionLog {
   }
 
   /**
-   * This broker leads the partition from now on. The epoch is on disk once records of it are: until
-   * then nothing is lost with it.
+   * Starts a new leader epoch. The epoch is persisted only with its first records, since an epoch
+   * without records can safely be lost.
    *
-   * @return the offset at which the epoch begins
+   * @return the start offset of the epoch
    */
   public long becomeLeader(int leaderEpoch) {
     commitIfStaged();
@@ -234,16 +229,14 @@ public final class PartitionLog {
   }
 
   /**
-   * Appends records.
+   * Appends records and writes them to the segment file.
    *
-   * @param buffer whose readable bytes are whole batches, or the last of them a part of one, which
-   *     is left away. Headers are changed in place; its indices and reference count are not. Only
-   *     this thread may use these bytes meanwhile
-   * @param leaderEpoch the epoch of this broker's leadership; of no use for replicated records,
-   *     which carry theirs
-   * @param nowMs the time
-   * @param origin where the records come from
-   * @throws StorageException if they cannot be written
+   * @param buffer the batches; a trailing partial batch is ignored. Batch headers are modified in
+   *     place, but the buffer's indexes and reference count are not. No other thread may use the
+   *     bytes meanwhile
+   * @param leaderEpoch the current leader epoch; ignored for replicated batches, which carry their
+   *     own
+   * @throws StorageException if the write fails
    */
   public AppendResult append(ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin) {
     AppendResult result = stage(buffer, leaderEpoch, nowMs, origin, null);
@@ -252,13 +245,14 @@ public final class PartitionLog {
   }
 
   /**
-   * Takes records as {@link #append} does, but leaves the writing to {@link #commit}: several
-   * appends then cost one system call. Until it has returned nobody reads them and nobody may be
-   * told that they are there. Every other call that changes the log commits first.
+   * Appends records like {@link #append}, but defers the write to {@link #commit}, so that several
+   * appends share one system call. Until the commit returns, the records are invisible to readers
+   * and must not be acknowledged. Every other method that changes the log commits first.
    *
-   * @param buffer as with {@link #append}, and nobody may use these bytes until the commit
-   * @param guard of a client's transactional batch; null when it may begin a transaction unasked
-   * @throws StorageException as with {@link #commit}
+   * @param buffer as in {@link #append}; its bytes must not be used until the commit
+   * @param guard the verification guard of a client's transactional batch, or null if the
+   *     transaction needs no verification
+   * @throws StorageException as in {@link #commit}
    */
   public AppendResult stage(
       ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin, @Nullable TxnGuard guard) {
@@ -295,7 +289,7 @@ public final class PartitionLog {
     }
     Segment active = segments.writable(config);
     if (!staged) {
-      active.holdOpen(); // before anything has to be undone
+      active.holdOpen(); // open the file first, so that a failure needs no rollback
       staged = true;
       offsets.lastAppendPosition = active.sizeInBytes();
       offsets.lastAppendOffset = offsets.end;
@@ -318,18 +312,18 @@ public final class PartitionLog {
   }
 
   /**
-   * Writes what is staged and shows it to the readers.
+   * Writes the staged appends and publishes them to readers.
    *
-   * @throws StorageException if it cannot be written; then none of it counts. If it says that the
-   *     disk {@linkplain StorageException#isFull is full}, the log is as it was before the first
-   *     append that was staged, and can be used as before
+   * @throws StorageException if the write fails, in which case none of them is appended. If the
+   *     disk {@linkplain StorageException#isFull is full}, the log is rolled back to its state
+   *     before the first staged append and remains usable
    */
   public void commit(long nowMs) {
     ownerCheck.run();
     if (staged) {
       commitStaged();
     }
-    // Not only then: a roll may have written them already.
+    // Check even if nothing is staged, because a roll may already have written the appends.
     if (durability.isDue(config, nowMs)) {
       flush();
     }
@@ -337,7 +331,8 @@ public final class PartitionLog {
 
   private void commitStaged() {
     try {
-      segments.active().write(); // once that has failed it fails for ever, and so does this log
+      // a failed write is permanent unless the disk was only full
+      segments.active().write();
     } catch (StorageException e) {
       throw e.isFull() ? undone(e) : e;
     }
@@ -346,8 +341,8 @@ public final class PartitionLog {
   }
 
   /**
-   * There was no room for what is staged: the log becomes what it was before, as its readers have
-   * seen it all the while. Costs a look at the records since the newest snapshot of producers.
+   * Rolls back the staged appends after a retriable failure, restoring the state that readers have
+   * seen all along. Replays the batches since the last producer snapshot.
    */
   private StorageException undone(StorageException full) {
     if (staged) {
@@ -356,7 +351,8 @@ public final class PartitionLog {
       int epoch = epochs.latestEpoch();
       segments.active().unstage(offsets.lastAppendPosition);
       cutTo(from);
-      epochs.assign(epoch, from); // that of a leader without records of its own has gone too
+      // the truncation also removed the leader's epoch if it had no records yet
+      epochs.assign(epoch, from);
       publish();
       try {
         finishTruncation();
@@ -369,7 +365,10 @@ public final class PartitionLog {
     return full;
   }
 
-  /** How everything begins that changes the log otherwise: what is staged comes before it. */
+  /**
+   * Commits staged appends and completes any pending truncation. Every other change to the log
+   * starts with this, to preserve ordering.
+   */
   private void own() {
     commitIfStaged();
     finishTruncation();
@@ -382,7 +381,7 @@ public final class PartitionLog {
     }
   }
 
-  /** What the batches mean for leader epochs, producers and transactions. */
+  /** Updates the leader epochs, producer state and transaction index from staged batches. */
   private void applyEffects(Segment active, ByteBuf batches, int index, int bytes) {
     try {
       for (records.wrap(batches, index, bytes); records.next(); ) {
@@ -400,15 +399,15 @@ public final class PartitionLog {
         }
       }
     } catch (InvalidRecordException e) {
-      // Checked before they were written; what was checked is not what is there now.
+      // The batches were validated before staging, so the buffer must have been modified since.
       throw new IllegalStateException(
-          "batch changed while it was appended to " + topicPartition, e);
+          "A validated batch became invalid while it was being appended to " + topicPartition, e);
     }
   }
 
   /**
-   * Closes the active segment and begins another one at the log's end. What is closed waits to be
-   * forced by {@link #pendingFlush}.
+   * Closes the active segment and starts a new one at the log end offset. The closed segment is
+   * fsynced later through {@link #pendingFlush}.
    */
   public void roll(long nowMs) {
     own();
@@ -426,7 +425,10 @@ public final class PartitionLog {
     publish();
   }
 
-  /** Continues the log at a later offset, as the copy of a log that ends with a gap must. */
+  /**
+   * Advances the log end offset without appending, so that a future log can mirror a gap at the end
+   * of its source.
+   */
   public void skipTo(long offset, long nowMs) {
     own();
     if (offset > offsets.end) {
@@ -440,9 +442,9 @@ public final class PartitionLog {
   }
 
   /**
-   * Moves the high watermark, within the log.
+   * Sets the high watermark, clamped to the log's range.
    *
-   * @return whether it has changed
+   * @return true if it changed
    */
   public boolean updateHighWatermark(long offset) {
     commitIfStaged();
@@ -457,10 +459,11 @@ public final class PartitionLog {
   }
 
   /**
-   * Moves the start of the log, as DeleteRecords does, and deletes the segments that lie before it.
+   * Advances the log start offset, as for DeleteRecords, and deletes the segments below it.
    *
-   * @param offset the new first offset; not moved if it is smaller than the present one
-   * @return {@code OFFSET_OUT_OF_RANGE} if it is above the high watermark
+   * @param offset the new log start offset; ignored if it is below the current one
+   * @return {@code OFFSET_OUT_OF_RANGE} if the offset is above the high watermark, otherwise {@code
+   *     NONE}
    */
   public ErrorCode advanceLogStart(long offset, long nowMs) {
     own();
@@ -479,10 +482,10 @@ public final class PartitionLog {
   }
 
   /**
-   * Deletes the segments that retention lets go: by age and size if the policy is to delete, and
-   * those before the log's start in any case.
+   * Deletes the segments below the log start offset and, if the cleanup policy includes delete,
+   * those that breach the retention time or size.
    *
-   * @return how many there were
+   * @return the number of segments deleted
    */
   public int applyRetention(long nowMs) {
     own();
@@ -493,7 +496,8 @@ public final class PartitionLog {
       logDeletion(count, Retention.reason(segments.array(), count, config, offsets.start, nowMs));
     }
     if (count == segments.count()) {
-      // Never without a segment. The next one needs room, which the others make.
+      // The log must always have a segment. Delete the others first, because the roll needs disk
+      // space.
       deleteOldest(count - 1, nowMs);
       roll(nowMs);
       deleteOldest(segments.count() - 1, nowMs);
@@ -533,7 +537,9 @@ public final class PartitionLog {
           .log(
               LOG,
               Level.WARN,
-              "Retention by time is blocked by a record timestamp in the future. Delete the records before nextSegmentOffset with kafka-delete-records.sh, or set retention.bytes; message.timestamp.after.max.ms rejects such records",
+              "Retention by time is blocked by a record timestamp in the future. Delete the records"
+                  + " before nextSegmentOffset with kafka-delete-records.sh, or set"
+                  + " retention.bytes; message.timestamp.after.max.ms rejects such records",
               topicPartition,
               "timestamp={} offset={} nextSegmentOffset={} segments={} bytes={}",
               Instant.ofEpochMilli(oldest.maxTimestamp().timestamp()),
@@ -544,13 +550,14 @@ public final class PartitionLog {
     }
   }
 
-  /** Returns whether {@link #checkAppendedFile} has anything to do. */
+  /** Returns true if {@link #checkAppendedFile} has work to do. */
   public boolean hasUncheckedAppends() {
     return checkedEnd != offsets.end || repairPending || truncationPending;
   }
 
   /**
-   * Repairs the log if the file that appends go to has been deleted, and retries unfinished work.
+   * Repairs the log if the active segment's file has been deleted, and retries any unfinished
+   * repair or truncation.
    */
   public void checkAppendedFile() {
     if (repairPending || segments.active().isLogMissing()) {
@@ -560,7 +567,9 @@ public final class PartitionLog {
     checkedEnd = offsets.end;
   }
 
-  /** Repairs the log if the active segment, or another one that is open, has been deleted. */
+  /**
+   * Repairs the log if the active segment or another open segment has been deleted or is corrupt.
+   */
   public void checkOpenFiles() {
     if (Arrays.stream(segments.array())
         .anyMatch(segment -> segment.isDamaged() || (segment.isOpen() && segment.isLogMissing()))) {
@@ -579,8 +588,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Looks at every file, and repairs what someone has deleted or a {@link Verification} has found
-   * damaged; see {@link LogRepair}. May take long.
+   * Checks every file and repairs those that were deleted externally or that a {@link Verification}
+   * found corrupt; see {@link LogRepair}. May block for a long time.
    */
   public void repair() {
     commitIfStaged();
@@ -594,7 +603,8 @@ public final class PartitionLog {
     }
     if (repairPending) {
       finishTruncation();
-      // No recovery may replay across a gap, or take it for the trace of a power loss.
+      // Snapshot and flush at the log end, so that recovery neither replays across the gap nor
+      // mistakes it for a power loss.
       durability.onTruncate(offsets.end);
       if (offsets.end > 0) {
         durability.onSnapshot(ProducerSnapshot.write(directory, offsets.end, producers, false));
@@ -615,22 +625,22 @@ public final class PartitionLog {
     publish();
   }
 
-  /** What a compaction has to leave of the producers that the log remembers. */
+  /** Returns the last record of each active producer, which compaction must preserve. */
   public Map<Long, LastRecord> lastRecords() {
     own();
     return producers.lastRecords();
   }
 
-  /** The producers that the log remembers, in no order. */
+  /** Returns the active producers in no particular order. */
   public List<ActiveProducer> activeProducers() {
     ownerCheck.run();
     return producers.all().stream().map(ProducerState::description).toList();
   }
 
   /**
-   * Puts the output of a compaction in its sources' place.
+   * Swaps a compacted segment in for its source segments.
    *
-   * @return false if they are no longer there, all of them and as they were: nothing has changed
+   * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
   public boolean replace(Compaction.Cleaned cleaned, long nowMs) {
     own();
@@ -649,9 +659,10 @@ public final class PartitionLog {
   }
 
   /**
-   * A compaction has ended: up to its end no key has more than one record.
+   * Advances the cleaner offset after a compaction has finished.
    *
-   * @return false if the log was cut meanwhile, or moved, and perhaps has other records there
+   * @return false if the log was truncated or moved meanwhile, so that the range may hold different
+   *     records
    */
   public boolean onCleaned(Compaction compaction) {
     own();
@@ -663,9 +674,10 @@ public final class PartitionLog {
     return true;
   }
 
-  /** What a checkpoint remembers of {@link #onCleaned}; before the log is handed to its owner. */
+  /** Restores the cleaner offset from the checkpoint, before the log is handed to its lane. */
   void restoreCleaned(long offset) {
-    offsets.cleanedUntil = Math.min(offset, offsets.end); // a crash may have cut it since
+    // recovery may have truncated the log since
+    offsets.cleanedUntil = Math.min(offset, offsets.end);
     publish();
   }
 
@@ -681,20 +693,20 @@ public final class PartitionLog {
     SegmentList.markDeleted(gone);
     segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
     ProducerSnapshot.deleteBelow(directory, segments.first().baseOffset());
-    epochs.writeIfDirty(); // last: it needs room, which all this makes
+    // written last, because the deletions above free the disk space that it needs
+    epochs.writeIfDirty();
   }
 
   /**
-   * Cuts the log at an offset, as a follower does that has diverged. A batch that spans the offset
-   * goes as a whole, and the log ends where it began.
+   * Truncates the log to an offset, as a diverged follower does. A batch that spans the offset is
+   * removed entirely, and the log then ends at that batch's base offset.
    *
-   * @param offset the new end, at the latest
+   * @param offset the upper bound for the new log end offset
    */
   public void truncateTo(long offset, long nowMs) {
     own();
     if (offset >= offsets.end) {
-      // A leader that was deposed before it wrote has left an epoch that its successor may not
-      // know.
+      // A former leader that wrote no records has an epoch that the new leader may not know.
       epochs.truncateFromEnd(offsets.end);
       publish();
       return;
@@ -704,13 +716,13 @@ public final class PartitionLog {
       truncateFullyAndStartAt(offset, nowMs);
       return;
     }
-    // Files are opened before anything changes, since that can fail for a while.
+    // Open the files before changing anything, because opening can fail transiently.
     Segment last = segments.floor(offset);
     BatchCursor first = last.find(offset, last.sizeInBytes());
     long end =
         first == null ? offset : Math.min(offset, Math.max(offsets.start, first.baseOffset()));
     List<Segment> gone = segments.dropAfter(offset);
-    SegmentList.markDeleted(gone); // from the end on: a kill must leave no gap
+    SegmentList.markDeleted(gone); // newest first, so that a crash leaves no gap
     if (first != null) {
       last.truncateLog(first.position());
     }
@@ -725,7 +737,10 @@ public final class PartitionLog {
     epochs.writeIfDirty();
   }
 
-  /** The segments end at an offset now. Opens no file; {@link #finishTruncation} does the rest. */
+  /**
+   * Applies a truncation to the offsets and epochs without opening any file. {@link
+   * #finishTruncation} completes it.
+   */
   private void cutTo(long offset) {
     durability.onTruncate(offset);
     offsets.endAt(offset);
@@ -733,7 +748,10 @@ public final class PartitionLog {
     truncationPending = true;
   }
 
-  /** The part of a truncation that opens files. Until it has succeeded, nothing is appended. */
+  /**
+   * Truncates the indexes and rebuilds the producer state, which requires opening files. Appends
+   * fail until this succeeds.
+   */
   private void finishTruncation() {
     if (truncationPending) {
       segments.active().truncateIndexes(offsets.end);
@@ -748,8 +766,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Deletes all records and begins again at an offset, as a follower does whose log lies below its
-   * leader's start.
+   * Deletes all records and restarts the log at an offset, as a follower does when its log ends
+   * below the leader's log start offset.
    */
   public void truncateFullyAndStartAt(long offset, long nowMs) {
     own();
@@ -766,13 +784,15 @@ public final class PartitionLog {
     ProducerSnapshot.deleteAbove(directory, -1);
   }
 
-  /** Forces everything that has been appended. May take long. */
+  /** Fsyncs everything that has been appended. May block for a long time. */
   public void flush() {
     own();
     durability.flush(segments.array(), offsets.end);
   }
 
-  /** Forces what has waited for {@code flush.ms}. To be called now and then. */
+  /**
+   * Flushes the log if {@code flush.ms} or {@code flush.messages} is exceeded. Called periodically.
+   */
   public void flushIfDue(long nowMs) {
     own();
     if (durability.isDue(config, nowMs)) {
@@ -781,21 +801,24 @@ public final class PartitionLog {
   }
 
   /**
-   * The closed segments that are not on disk yet, to be forced elsewhere; null if there are none or
-   * others are being forced.
+   * Returns a task that fsyncs the unflushed closed segments on another thread, or null if there
+   * are none or a task is already in flight.
    */
   public @Nullable FlushTask pendingFlush() {
     own();
     return durability.pending(segments.array());
   }
 
-  /** A task of {@link #pendingFlush} has ended, well or not. */
+  /** Records that a task from {@link #pendingFlush} has finished, successfully or not. */
   public void onFlushed(FlushTask task) {
     ownerCheck.run();
     durability.onFlushed(task);
   }
 
-  /** Has a recovery after a kill read no more than so much; false if it would not anyway. */
+  /**
+   * Writes a recovery mark if crash recovery would otherwise scan more than {@code intervalBytes}.
+   * Returns true if a mark was written.
+   */
   public boolean mark(int mostBytes) {
     own();
     txnIndexes.update(segments.array());
@@ -803,10 +826,10 @@ public final class PartitionLog {
   }
 
   /**
-   * Forgets producers that have been idle for too long.
+   * Removes the state of idle producers.
    *
    * @param expirationMs {@code producer.id.expiration.ms}
-   * @return how many
+   * @return the number of producers removed
    */
   public int expireProducers(long nowMs, long expirationMs) {
     ownerCheck.run();
@@ -814,7 +837,7 @@ public final class PartitionLog {
     return producers.expire(nowMs, expirationMs);
   }
 
-  /** Ends the log cleanly. Costs nothing if nothing has been appended since it was opened. */
+  /** Flushes and closes the log. Does no writes if nothing was appended since it was opened. */
   public void close() {
     if (!closed) {
       end();
@@ -822,7 +845,9 @@ public final class PartitionLog {
     }
   }
 
-  /** What {@link #close} writes and forces; to be tried again if there was no room for it. */
+  /**
+   * Writes and fsyncs everything that {@link #close} needs. May be retried if the disk was full.
+   */
   void end() {
     commitIfStaged();
     checkActiveSegment();
@@ -838,8 +863,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Lets go of the files as they are, without writing anything: the log is to be deleted, or its
-   * directory has failed.
+   * Releases the files without writing anything, because the log is being deleted or its directory
+   * has failed.
    */
   public void abandon() {
     ownerCheck.run();

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * Writes log lines about single partitions without flooding the log when thousands have the same
- * news: beyond {@value #MAX_LINES} lines with one message in a window, the rest go to DEBUG and are
- * counted in a summary. Owned by one lane.
+ * Logs per-partition messages without flooding the log when thousands of partitions report the same
+ * event. After {@value #MAX_LINES} lines with one message in a window, further lines go to DEBUG
+ * and are counted in a summary. Owned by one lane.
  */
 public final class PartitionLogger {
-  /** The length of a window. */
+  /** The length of a rate-limiting window. */
   public static final long WINDOW_MS = 10_000;
 
   static final int MAX_LINES = 100;
@@ -31,17 +31,19 @@ public final class PartitionLogger {
   private final Map<String, Window> windows = new HashMap<>();
 
   /**
-   * @param afterWindow runs a task on the owner, {@link #WINDOW_MS} later
+   * Creates a logger.
+   *
+   * @param afterWindow runs a task on the owning lane after {@link #WINDOW_MS}
    */
   public PartitionLogger(Executor afterWindow) {
     this.afterWindow = afterWindow;
   }
 
   /**
-   * Writes {@code message partition=… tail}.
+   * Logs the message, followed by {@code partition=…} and the formatted values.
    *
-   * @param message a constant
-   * @param tail further {@code key={}} pairs, for the values
+   * @param message a constant, used as the rate-limiting key
+   * @param format further {@code key={}} pairs for the values
    */
   public void log(
       Logger logger,

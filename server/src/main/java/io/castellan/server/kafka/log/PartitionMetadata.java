@@ -6,9 +6,12 @@ import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The topic's id beside its partition's log: the file {@code partition.metadata} (KIP-516). */
+/**
+ * The {@code partition.metadata} file, which stores the topic id in a partition's directory
+ * (KIP-516).
+ */
 public final class PartitionMetadata {
-  /** The file's name. */
+  /** The name of the file. */
   public static final String FILE = "partition.metadata";
 
   private static final String VERSION_LINE = "version: 0";
@@ -16,7 +19,7 @@ public final class PartitionMetadata {
 
   private PartitionMetadata() {}
 
-  /** Reads the topic id; null if there is no file, as of a topic from before 2.8. */
+  /** Returns the topic id, or null if there is no file, as for a topic created before Kafka 2.8. */
   public static @Nullable Uuid read(Path partitionDirectory) {
     Path file = partitionDirectory.resolve(FILE);
     String text = new Checkpoint(file).read();
@@ -40,7 +43,7 @@ public final class PartitionMetadata {
     }
   }
 
-  /** Writes the topic id; on disk when this returns. */
+  /** Writes and fsyncs the topic id. */
   public static void write(Path partitionDirectory, Uuid topicId) {
     new Checkpoint(partitionDirectory.resolve(FILE))
         .write(VERSION_LINE + "\n" + TOPIC_ID + topicId);

@@ -11,10 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Rebuilds what a log remembers of its producers: the newest snapshot that is right, and the
- * batches after it.
- */
+/** Rebuilds a log's producer state from the newest valid snapshot and the batches after it. */
 final class ProducerReplay {
   private static final Logger LOG = LoggerFactory.getLogger(ProducerReplay.class);
 
@@ -27,11 +24,11 @@ final class ProducerReplay {
   }
 
   /**
-   * Makes the state that the log has at an offset.
+   * Rebuilds the producer state as of an offset.
    *
-   * @param producers is cleared first
-   * @param logStartOffset batches before it do not count
-   * @param until the offset, exclusively
+   * @param producers the state to fill, which is cleared first
+   * @param logStartOffset batches below this offset are not replayed
+   * @param endOffset the offset at which to stop, exclusive
    */
   void rebuild(ProducerStates producers, long logStartOffset, long until) {
     long from = Math.max(logStartOffset, loadSnapshot(producers, until));
@@ -44,8 +41,8 @@ final class ProducerReplay {
   }
 
   /**
-   * Loads the newest snapshot at or below an offset, deletes those that are damaged, and returns
-   * the offset that it is valid for.
+   * Loads the newest valid snapshot at or below an offset and returns its offset, or 0 if there is
+   * none. Deletes corrupt snapshots.
    */
   private long loadSnapshot(ProducerStates producers, long until) {
     NavigableMap<Long, Path> candidates = ProducerSnapshot.list(directory).headMap(until, true);
@@ -56,7 +53,10 @@ final class ProducerReplay {
         return snapshot.getKey();
       }
       LOG.warn(
-          "producer snapshot passed over file={} problem=\"{}\"", snapshot.getValue(), problem);
+          "Deleting a corrupt producer snapshot; the state will be rebuilt from the log file={}"
+              + " problem=\"{}\"",
+          snapshot.getValue(),
+          problem);
       ProducerSnapshot.delete(snapshot.getValue());
     }
     producers.clear();
@@ -81,8 +81,8 @@ final class ProducerReplay {
   }
 
   /**
-   * Takes note of the batch that a cursor stands on. Returns the transaction that it aborts, if
-   * any.
+   * Applies the cursor's current batch to the producer state. Returns the transaction that it
+   * aborts, if any.
    */
   static @Nullable AbortedTxn apply(BatchCursor cursor, ProducerStates producers)
       throws InvalidRecordException {

@@ -18,8 +18,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a partition's producers in a file, {@code <offset>.snapshot}, valid for the log up
- * to that offset, exclusively.
+ * Reads and writes {@code <offset>.snapshot} files, which hold the producer state of the log below
+ * that offset.
  *
  * <pre>
  * version int16 = 1, crc uint32 (CRC-32C over what follows), count int32, then per producer 46 bytes:
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * coordinatorEpoch int32, txnFirstOffset int64 (-1 none)
  * </pre>
  *
- * <p>Only the last batch of a producer survives in it, out of five.
+ * <p>Only the last of a producer's five cached batches is stored.
  */
 final class ProducerSnapshot {
   private static final short VERSION = 1;
@@ -38,8 +38,8 @@ final class ProducerSnapshot {
   private ProducerSnapshot() {}
 
   /**
-   * Writes the snapshot of an offset; forced if so wanted. A crash meanwhile leaves a file that
-   * fails its checksum and is passed over.
+   * Writes the snapshot for an offset, optionally with an fsync. A crash during the write leaves a
+   * file that fails its CRC check and is skipped.
    */
   static Path write(Path directory, long offset, ProducerStates producers, boolean force) {
     Path path = SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT);
@@ -76,22 +76,22 @@ final class ProducerSnapshot {
     return path;
   }
 
-  /** Forces a snapshot that is still there. */
+  /** Fsyncs a snapshot if it still exists. */
   static void force(Path path) {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
       file.force(true);
     } catch (java.nio.file.NoSuchFileException e) {
-      // Deleted with its segment before its turn came.
+      // The snapshot was deleted with its segment before the flush ran.
       return;
     } catch (IOException e) {
-      throw StorageException.broken("force", path, e);
+      throw StorageException.broken("fsync", path, e);
     }
   }
 
   /**
-   * Reads a snapshot into an empty state.
+   * Loads a snapshot into an empty producer state.
    *
-   * @return what is wrong with the file, null if nothing is
+   * @return a description of the corruption, or null if the file is valid
    */
   static @Nullable String read(Path path, ProducerStates into) {
     ByteBuffer bytes;
@@ -116,7 +116,11 @@ final class ProducerSnapshot {
     if (count < 0
         || count != bytes.remaining() / ENTRY_BYTES
         || bytes.remaining() % ENTRY_BYTES != 0) {
-      return "producers: " + count + " (expected: as many as " + bytes.remaining() + " bytes hold)";
+      return "producer count: "
+          + count
+          + " (expected: the number of entries in "
+          + bytes.remaining()
+          + " bytes)";
     }
     for (int i = 0; i < count; i++) {
       into.restore(readProducer(bytes));
@@ -140,14 +144,14 @@ final class ProducerSnapshot {
     return producer;
   }
 
-  /** The checksum of what lies between the header's and the buffer's position. */
+  /** Returns the CRC of the bytes between the CRC field and the buffer's position. */
   private static int checksum(ByteBuffer written) {
     CRC32C crc = new CRC32C();
     crc.update(written.duplicate().flip().position(CRC_OFFSET + 4));
     return (int) crc.getValue();
   }
 
-  /** The snapshots of a directory by their offsets. */
+  /** Returns a directory's snapshot files by offset. */
   static NavigableMap<Long, Path> list(Path directory) {
     NavigableMap<Long, Path> snapshots = new TreeMap<>();
     try (DirectoryStream<Path> files =
@@ -169,8 +173,8 @@ final class ProducerSnapshot {
   }
 
   /**
-   * Deletes the snapshots above the log's end, and those that earlier shutdowns have left: of no
-   * segment's base, and not the newest.
+   * Deletes the snapshots above the log end offset, and those from earlier shutdowns that neither
+   * match a segment's base offset nor are the newest.
    */
   static void deleteStray(Path directory, List<Segment> segments, long endOffset) {
     NavigableMap<Long, Path> all = list(directory);
@@ -184,17 +188,17 @@ final class ProducerSnapshot {
     }
   }
 
-  /** Deletes the snapshots of offsets below one. */
+  /** Deletes the snapshots below an offset. */
   static void deleteBelow(Path directory, long offset) {
     list(directory).headMap(offset, false).values().forEach(ProducerSnapshot::delete);
   }
 
-  /** Deletes the snapshots of offsets above one. */
+  /** Deletes the snapshots above an offset. */
   static void deleteAbove(Path directory, long offset) {
     list(directory).tailMap(offset, false).values().forEach(ProducerSnapshot::delete);
   }
 
-  /** Deletes the snapshot of an offset, if there is one. */
+  /** Deletes the snapshot at an offset, if it exists. */
   static void delete(Path directory, long offset) {
     delete(SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT));
   }

@@ -7,26 +7,26 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a partition remembers of one idempotent producer: its epoch, its last five batches, its open
+ * The state of one idempotent producer on a partition: its epoch, last five batches and open
  * transaction (KIP-98). Owned by the partition's lane.
  */
 final class ProducerState {
-  /** As many batches as a producer may have in flight. */
+  /** Equals the maximum number of in-flight requests of an idempotent producer. */
   static final int KEPT_BATCHES = 5;
 
   static final long NO_OFFSET = -1;
 
   /**
-   * A batch that is in the log.
+   * The metadata of an appended batch.
    *
-   * @param lastSequence its last record's sequence number
-   * @param lastOffset its last record's offset
-   * @param offsetDelta its last record's offset minus its first one's
+   * @param lastSequence the sequence number of its last record
+   * @param lastOffset the offset of its last record
+   * @param offsetDelta the last offset minus the first offset
    * @param timestamp its largest timestamp
    */
   record Batch(int lastSequence, long lastOffset, int offsetDelta, long timestamp) {
     int firstSequence() {
-      // The inverse of RecordBatch.incrementSequence: before 0 comes 2147483647.
+      // The inverse of RecordBatch.incrementSequence: sequence numbers wrap from 2147483647 to 0.
       return lastSequence >= offsetDelta
           ? lastSequence - offsetDelta
           : Integer.MAX_VALUE - (offsetDelta - lastSequence) + 1;
@@ -49,35 +49,35 @@ final class ProducerState {
     this.producerId = producerId;
   }
 
-  /** The last batch, or null if there is none of the current epoch. */
+  /** Returns the last batch of the current epoch, or null if there is none. */
   @Nullable Batch last() {
     return count == 0 ? null : batches[count - 1];
   }
 
-  /** The batches that are kept, the oldest first. */
+  /** Returns the cached batches, oldest first. */
   List<Batch> batches() {
     return Arrays.stream(batches).limit(count).map(Objects::requireNonNull).toList();
   }
 
-  /** For people to look at. */
+  /** Returns this state as reported by DescribeProducers. */
   ActiveProducer description() {
     return new ActiveProducer(
         producerId, epoch, lastSequence(), lastTimestamp, coordinatorEpoch, txnFirstOffset);
   }
 
-  /** What has to be found again after a restart. */
+  /** Returns the last record, which compaction must preserve. */
   LastRecord lastRecord() {
     Batch last = last();
     return new LastRecord(last == null ? NO_OFFSET : last.lastOffset, epoch);
   }
 
-  /** The last sequence number, or -1. */
+  /** Returns the last sequence number, or -1 if there is none. */
   int lastSequence() {
     Batch last = last();
     return last == null ? RecordBatch.NO_SEQUENCE : last.lastSequence;
   }
 
-  /** The kept batch with exactly these sequence numbers, or null. */
+  /** Returns the cached batch with exactly this epoch and sequence range, or null. */
   @Nullable Batch duplicateOf(short batchEpoch, int firstSequence, int lastSequence) {
     if (batchEpoch != epoch) {
       return null;
@@ -93,7 +93,7 @@ final class ProducerState {
     return null;
   }
 
-  /** Takes an epoch; a new one forgets the batches of the old. */
+  /** Sets the producer epoch. A new epoch clears the cached batches. */
   void takeEpoch(short newEpoch) {
     if (newEpoch != epoch) {
       epoch = newEpoch;
@@ -101,7 +101,7 @@ final class ProducerState {
     }
   }
 
-  /** Remembers a batch, and forgets the oldest if there are too many. */
+  /** Caches a batch, evicting the oldest if the cache is full. */
   void add(Batch batch) {
     if (count == KEPT_BATCHES) {
       System.arraycopy(batches, 1, batches, 0, KEPT_BATCHES - 1);

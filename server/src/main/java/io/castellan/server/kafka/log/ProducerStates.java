@@ -15,22 +15,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a partition remembers of its idempotent and transactional producers: whether a batch is the
- * next of its producer, whether it is there already, which transactions are open (KIP-98, KIP-360).
- * Pure state: what is checked is then applied with {@link #apply}, by the append and by the replay
- * of the log alike.
+ * Tracks a partition's idempotent and transactional producers: sequence numbers, duplicate batches
+ * and open transactions (KIP-98, KIP-360). It does no I/O. Both appends and log replay update it
+ * through {@link #apply}.
  *
  * <p>Owned by the partition's lane.
  */
 final class ProducerStates {
-  /** A refusal: what a producer is told. */
+  /** The error with which a batch is rejected. */
   record Refusal(ErrorCode error, String message) {}
 
   /**
-   * A transaction whose marker has been appended, but is not below the high watermark yet.
+   * A completed transaction whose marker is not yet below the high watermark.
    *
-   * @param firstOffset its first record's
-   * @param markerOffset its marker's
+   * @param firstOffset the offset of its first record
+   * @param markerOffset the offset of its marker
    */
   private record Ended(long firstOffset, long markerOffset) {}
 
@@ -39,17 +38,20 @@ final class ProducerStates {
   private final TreeMap<Long, Ended> endedTxns = new TreeMap<>();
   private final String partition;
 
-  /** No producers. */
+  /** Creates an empty state. */
   ProducerStates(String partition) {
     this.partition = partition;
   }
 
-  /** What is known of a producer, or null. */
+  /** Returns a producer's state, or null if the producer is unknown. */
   @Nullable ProducerState get(long producerId) {
     return producers.get(producerId);
   }
 
-  /** Whether a batch goes on with a transaction that is open here. */
+  /**
+   * Returns true if the batch's producer has an open transaction on this partition with the same
+   * epoch.
+   */
   boolean isInTransaction(RecordBatch batch) {
     ProducerState producer = producers.get(batch.producerId());
     return producer != null
@@ -57,12 +59,12 @@ final class ProducerStates {
         && producer.epoch == batch.producerEpoch();
   }
 
-  /** All producers, in no order. */
+  /** Returns all producers in no particular order. */
   Collection<ProducerState> all() {
     return producers.values();
   }
 
-  /** Puts a producer back that a snapshot has kept. */
+  /** Adds a producer loaded from a snapshot or recovery mark. */
   void restore(ProducerState producer) {
     producers.put(producer.producerId, producer);
     if (producer.txnFirstOffset != ProducerState.NO_OFFSET) {
@@ -70,7 +72,7 @@ final class ProducerStates {
     }
   }
 
-  /** The batch that is in the log already under the same sequence numbers, or null. */
+  /** Returns the appended batch with the same producer, epoch and sequence numbers, or null. */
   ProducerState.@Nullable Batch duplicateOf(RecordBatch batch) {
     ProducerState producer = producers.get(batch.producerId());
     return producer == null
@@ -79,11 +81,11 @@ final class ProducerStates {
   }
 
   /**
-   * Whether a batch with a producer id may come next.
+   * Checks the epoch, sequence number and transaction state of a batch that has a producer id.
    *
-   * @param offset the offset that it would get, for the text
-   * @return null if it may
-   * @throws InvalidRecordException at a control batch that holds no marker
+   * @param offset the offset that the batch would get, for error messages
+   * @return the rejection, or null if the batch may be appended
+   * @throws InvalidRecordException if a control batch has no marker record
    */
   @Nullable Refusal check(RecordBatch batch, long offset, AppendOrigin origin)
       throws InvalidRecordException {
@@ -93,7 +95,7 @@ final class ProducerStates {
     ControlRecord marker = ControlRecord.of(batch);
     if (marker == null) {
       throw new InvalidRecordException(
-          InvalidRecordException.Kind.INVALID, batch.index(), "control batch without a record");
+          InvalidRecordException.Kind.INVALID, batch.index(), "control batch has no marker record");
     }
     return checkMarker(batch, marker, offset, origin);
   }
@@ -117,7 +119,7 @@ final class ProducerStates {
     if (producer.txnFirstOffset != ProducerState.NO_OFFSET && !batch.isTransactional()) {
       return new Refusal(
           ErrorCode.INVALID_TXN_STATE,
-          "transactional write expected of producer: "
+          "Expected a transactional write from producer "
               + producer.producerId
               + " at offset "
               + offset
@@ -138,14 +140,15 @@ final class ProducerStates {
       return fenced;
     }
     if (origin == AppendOrigin.RAISING_COORDINATOR && isInTransaction(batch)) {
-      // KIP-1228: it was sent twice, and overtaken by the transaction that followed.
+      // KIP-1228: this is a duplicate marker that arrived after the producer's next transaction
+      // began.
       return new Refusal(
           ErrorCode.INVALID_PRODUCER_EPOCH,
-          "epoch of a marker of producer "
+          "transaction marker epoch of producer "
               + producer.producerId
               + ": "
               + batch.producerEpoch()
-              + " (expected: > that of the open transaction) at offset "
+              + " (expected: greater than the epoch of the open transaction) at offset "
               + offset
               + " in partition "
               + partition);
@@ -195,7 +198,7 @@ final class ProducerStates {
       int last = producer.lastSequence();
       expected = last == Integer.MAX_VALUE ? 0 : last + 1;
     }
-    // KIP-360: of a producer without a past, any sequence number is taken.
+    // KIP-360: accept any sequence number from a producer with no state.
     if (!epochKnown || firstSequence == expected) {
       return null;
     }
@@ -216,11 +219,11 @@ final class ProducerStates {
   }
 
   /**
-   * Takes note of a batch with a producer id that is in the log.
+   * Updates the producer state from an appended batch that has a producer id.
    *
-   * @param marker the record of a control batch; null for a batch of data, and for a control batch
-   *     whose record compaction has taken
-   * @return the transaction that it aborts; null if it aborts none that has records
+   * @param marker the record of a control batch; null for a data batch or a control batch emptied
+   *     by compaction
+   * @return the transaction that the batch aborts, or null if it aborts none that has records
    */
   @Nullable AbortedTxn apply(RecordBatch batch, @Nullable ControlRecord marker) {
     if (!batch.isControl()) {
@@ -257,8 +260,8 @@ final class ProducerStates {
     long markerOffset = batch.baseOffset();
     producer.txnFirstOffset = ProducerState.NO_OFFSET;
     openTxns.remove(first);
-    // The offset that readers may go up to once this marker is replicated: the next open
-    // transaction, or the end.
+    // The last stable offset once this marker is replicated: the start of the next open
+    // transaction, or the offset after the marker.
     long stable = openTxns.isEmpty() ? markerOffset + 1 : openTxns.firstKey();
     endedTxns.put(first, new Ended(first, markerOffset));
     return marker.type() == ControlRecord.Type.ABORT
@@ -275,14 +278,17 @@ final class ProducerStates {
     return producer;
   }
 
-  /** The high watermark has moved: transactions whose markers are below it have ended for good. */
+  /** Drops the completed transactions whose markers are now below the high watermark. */
   void onHighWatermark(long highWatermark) {
     if (!endedTxns.isEmpty()) {
       endedTxns.values().removeIf(txn -> txn.markerOffset < highWatermark);
     }
   }
 
-  /** The first offset that belongs to a transaction which has not ended for good, or -1. */
+  /**
+   * Returns the first offset of the earliest open or unreplicated transaction, or -1 if there is
+   * none.
+   */
   long firstUnstableOffset() {
     long open = openTxns.isEmpty() ? Long.MAX_VALUE : openTxns.firstKey();
     long ended = endedTxns.isEmpty() ? Long.MAX_VALUE : endedTxns.firstKey();
@@ -291,9 +297,9 @@ final class ProducerStates {
   }
 
   /**
-   * Forgets producers that have been idle for too long, unless a transaction of theirs is open.
+   * Removes producers that are idle and have no open transaction.
    *
-   * @return how many
+   * @return the number of producers removed
    */
   int expire(long nowMs, long expirationMs) {
     List<Long> expired = new ArrayList<>();
@@ -309,7 +315,7 @@ final class ProducerStates {
     return expired.size();
   }
 
-  /** Forgets everything. */
+  /** Removes all producers and transactions. */
   void clear() {
     producers.clear();
     openTxns.clear();
@@ -324,7 +330,7 @@ final class ProducerStates {
     endedTxns.putAll(other.endedTxns);
   }
 
-  /** The last record of each producer, by producer id. */
+  /** Returns the last record of each producer, by producer id. */
   Map<Long, LastRecord> lastRecords() {
     Map<Long, LastRecord> last = new HashMap<>();
     for (ProducerState producer : all()) {

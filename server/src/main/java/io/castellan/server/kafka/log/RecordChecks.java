@@ -10,13 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of each record of an append, of whatever format: a key where the topic is
- * compacted, and a timestamp within bounds. It also gathers the largest timestamp.
+ * Validates the records of one append in any message format: a compacted topic requires keys, and
+ * timestamps must be within the configured bounds. Also tracks the largest timestamp.
  *
- * <p>For one append; one thread.
+ * <p>Not thread-safe.
  */
 final class RecordChecks {
-  /** As many wrong records as one answer lists. */
+  /** The maximum number of record errors in one response. */
   private static final int MAX_RECORD_ERRORS = 100;
 
   private final LogConfig config;
@@ -28,8 +28,10 @@ final class RecordChecks {
   private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
 
   /**
-   * @param boundTime whether the timestamps are a producer's and will be kept
-   * @param needsKey whether every record needs a key
+   * Creates a validator for one append.
+   *
+   * @param validateTimestamps whether the timestamps come from a producer and will be kept
+   * @param requireKey whether every record must have a key
    */
   RecordChecks(LogConfig config, boolean boundTime, boolean needsKey, long nowMs) {
     this.config = config;
@@ -39,16 +41,16 @@ final class RecordChecks {
   }
 
   /**
-   * Looks at the next record.
+   * Validates the next record.
    *
-   * @param index its place in the append, from 0
-   * @param claimed what its timestamp means, as the sender has marked it
+   * @param index the record's zero-based index in the append
+   * @param timestampType the timestamp type set by the producer
    */
   void check(int index, Record record, TimestampType claimed) {
     maxTimestamp = Math.max(maxTimestamp, record.timestamp());
     String wrong = null;
     if (needsKey && record.keySize() < 0) {
-      wrong = "key: none (expected: one, as the topic is compacted)";
+      wrong = "A compacted topic cannot accept a record without a key";
       error = error == ErrorCode.NONE ? ErrorCode.INVALID_RECORD : error;
     } else if (boundTime
         && (claimed != TimestampType.CREATE_TIME || isOutOfBounds(record.timestamp()))) {
@@ -64,7 +66,7 @@ final class RecordChecks {
                   + " ms after "
                   + nowMs
                   + ")";
-      // Wins over a missing key, as in stock.
+      // INVALID_TIMESTAMP takes precedence over a missing key, as in Apache Kafka.
       error = ErrorCode.INVALID_TIMESTAMP;
     }
     if (wrong != null && errors.size() < MAX_RECORD_ERRORS) {
@@ -79,12 +81,12 @@ final class RecordChecks {
             || timestamp - nowMs > config.timestampAfterMaxMs());
   }
 
-  /** The largest timestamp seen; -1 if none. */
+  /** Returns the largest timestamp seen, or -1 if there is none. */
   long maxTimestamp() {
     return maxTimestamp;
   }
 
-  /** What the whole append is refused with, null if every record is right. */
+  /** Returns the rejection for the whole append, or null if every record is valid. */
   BatchValidator.@Nullable Verdict refusal() {
     return error == ErrorCode.NONE
         ? null

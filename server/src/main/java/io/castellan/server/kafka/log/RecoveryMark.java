@@ -19,39 +19,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the recovery of a log's last segment may begin if its broker was killed while the machine
- * ran on, and what the log remembered there: the file {@code castellan.mark}. It is never forced,
- * and counts only during the same start of the machine, whose id it holds: then all that had been
- * written before it should be there. A volume can lose unflushed pages without a reboot, so the
- * skipped batches are checked after the start; see {@link Verification}.
+ * The {@code castellan.mark} file, which lets recovery after a process crash start partway through
+ * the active segment. It stores an offset with the leader epochs and producer state at that offset.
+ *
+ * <p>The file is never fsynced and is valid only under the boot id that it records, when everything
+ * written before it should still be in the page cache or on disk. A volume can lose unflushed pages
+ * without a reboot, so the skipped batches are checked after startup; see {@link Verification}.
  *
  * <pre>
- * crc uint32 (CRC-32C over what follows), version int16 = 0, machineStart utf, offset int64,
+ * crc uint32 (CRC-32C over what follows), version int16 = 0, bootId utf, offset int64,
  * epochs int32, each: epoch int32, startOffset int64;
  * producers int32, each: producerId int64, epoch int16, coordinatorEpoch int32, lastTimestamp int64,
  * txnFirstOffset int64, batches int8, each: lastSequence int32, lastOffset int64, offsetDelta int32, timestamp int64
  * </pre>
  *
- * @param offset the end of the log when it was written, exclusively
- * @param epochs of the records before it
- * @param producers with all batches that are remembered, which a snapshot does not have: a client
- *     that had no answers sends them again
+ * @param offset the log end offset when the mark was written
+ * @param epochs the leader epochs of the records below the offset
+ * @param producers the producer state with all cached batches, unlike a snapshot, so that retries
+ *     of unacknowledged batches are detected as duplicates
  */
 record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerState> producers) {
   private static final Logger log = LoggerFactory.getLogger(RecoveryMark.class);
 
-  /** The file's name. */
+  /** The name of the file. */
   static final String FILE = "castellan.mark";
 
   private static final int VERSION = 0;
   private static final int CRC_BYTES = 4;
 
-  /** The epoch of the last record before the mark. */
+  /** Returns the leader epoch of the last record before the mark. */
   int latestEpoch() {
     return epochs.isEmpty() ? LeaderEpochs.UNDEFINED_EPOCH : epochs.get(epochs.size() - 1).epoch();
   }
 
-  /** Writes the mark of a log in the place of the one before. */
+  /** Atomically replaces the log's recovery mark. */
   void write(Path directory, String machineStart) {
     Path temporary = directory.resolve(FILE + ".tmp");
     try {
@@ -101,7 +102,7 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
     }
   }
 
-  /** The mark of a log, if it has one of this start of the machine. */
+  /** Returns the log's recovery mark, or null if it is missing, corrupt or from another boot. */
   static @Nullable RecoveryMark read(Path directory, String machineStart) {
     Path path = directory.resolve(FILE);
     try {
@@ -110,7 +111,7 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
       crc.update(bytes, CRC_BYTES, Math.max(0, bytes.length - CRC_BYTES));
       DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
       if (in.readInt() != (int) crc.getValue()) {
-        throw new IOException("wrong checksum");
+        throw new IOException("CRC mismatch");
       }
       boolean counts = in.readShort() == VERSION && in.readUTF().equals(machineStart);
       return counts ? decode(in) : null;
@@ -152,7 +153,7 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
     return producer;
   }
 
-  /** The log no longer has the records before it. */
+  /** Deletes the recovery mark, which a truncation or repair has invalidated. */
   static void delete(Path directory) {
     SegmentFiles.delete(directory.resolve(FILE));
   }

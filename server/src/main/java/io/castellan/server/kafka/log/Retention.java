@@ -1,23 +1,25 @@
 package io.castellan.server.kafka.log;
 
 /**
- * Which segments of a log may go: always a run of the oldest. Decides only; {@link PartitionLog}
- * deletes.
+ * Decides how many of a log's oldest segments can be deleted. {@link PartitionLog} does the
+ * deletion.
  *
- * <p>A segment goes only if all of it lies below the high watermark. Where the policy is to compact
- * and not to delete, age and size do not count: what lies before the log's start goes all the same.
+ * <p>A segment is deletable only if it lies entirely below the high watermark. Without {@code
+ * cleanup.policy=delete}, age and size are ignored, but segments below the log start offset are
+ * still deleted.
  */
 final class Retention {
   /** The reason for deleting segments that end before the log start offset. */
   static final String BEFORE_START = "below the log start offset";
 
-  /** A timestamp no further ahead than this is not worth a warning. */
+  /** Timestamps less than this far in the future do not cause a warning. */
   private static final long CLOCK_SKEW_MS = 10 * 60_000;
 
   private Retention() {}
 
   /**
-   * How many of the oldest segments may go; all of them only if the active one is expired as well.
+   * Returns the number of oldest segments to delete. This includes the active segment only if it
+   * also breaches retention.
    */
   static int count(
       Segment[] segments,
@@ -37,7 +39,7 @@ final class Retention {
     return count;
   }
 
-  /** Names the rule by which {@link #count} lets so many segments go. */
+  /** Returns the retention rule that makes this many segments deletable, for logging. */
   static String reason(
       Segment[] segments, int count, LogConfig config, long logStartOffset, long nowMs) {
     if (countBeforeStart(segments, logStartOffset) >= count) {
@@ -49,8 +51,8 @@ final class Retention {
   }
 
   /**
-   * Returns whether the oldest segment was written more than {@code retention.ms} ago, and is kept,
-   * with all segments after it, only because of a timestamp in the future.
+   * Returns true if the oldest segment was last written more than {@code retention.ms} ago, but a
+   * future timestamp keeps it and all later segments from being deleted.
    */
   static boolean isBlockedByFutureTimestamp(Segment oldest, LogConfig config, long nowMs) {
     return config.cleanupDelete()
@@ -59,7 +61,7 @@ final class Retention {
         && nowMs - oldest.lastModifiedMs() > config.retentionMs();
   }
 
-  /** How many segments lie before the log's start. */
+  /** Returns the number of segments that lie entirely below the log start offset. */
   static int countBeforeStart(Segment[] segments, long logStartOffset) {
     int count = 0;
     while (count + 1 < segments.length && segments[count + 1].baseOffset() <= logStartOffset) {
@@ -81,7 +83,7 @@ final class Retention {
     return count;
   }
 
-  /** An empty segment at the end has nothing that could be too old or too much. */
+  /** Returns true for an empty active segment, which never breaches retention. */
   private static boolean isEmptyEnd(Segment[] segments, int index) {
     return index == segments.length - 1 && segments[index].sizeInBytes() == 0;
   }
@@ -95,7 +97,7 @@ final class Retention {
       excess += segment.sizeInBytes();
     }
     int count = 0;
-    // Compaction leaves empty segments among the oldest: they go with what follows them.
+    // Empty segments left by compaction count as deletable, so that they do not block later ones.
     while (count < segments.length
         && excess - segments[count].sizeInBytes() >= 0
         && !isEmptyEnd(segments, count)) {

@@ -4,21 +4,20 @@ import io.castellan.server.kafka.TopicPartition;
 import java.util.SplittableRandom;
 
 /**
- * How old the active segment may get: what the topic says, less some jitter, so that not all logs
- * roll at once. Owned by the partition's lane.
+ * The age at which the active segment rolls: the configured age minus random jitter, so that logs
+ * do not all roll at once. Owned by the partition's lane.
  */
 final class RollAge {
   private final SplittableRandom random;
   private long ms;
 
   RollAge(TopicPartition topicPartition, LogConfig config) {
-    // Not a secret, only to spread partitions: the same partition may as well get the same jitter
-    // each time.
+    // The jitter only spreads partitions apart, so a fixed seed per partition is enough.
     this.random = new SplittableRandom(topicPartition.hashCode());
     choose(config);
   }
 
-  /** Another segment has begun, or the topic says something else. */
+  /** Picks a new jitter, after a roll or a config change. */
   void choose(LogConfig config) {
     long jitter = Math.min(config.segmentJitterMs(), config.segmentMs());
     ms = config.rollMs() - (jitter == 0 ? 0 : random.nextLong(jitter));

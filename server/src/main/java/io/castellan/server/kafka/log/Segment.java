@@ -15,23 +15,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stretch of a partition's log: one {@code .log} file, named after its first offset, and its
+ * One segment of a partition's log: a {@code .log} file named after its base offset, and its
  * indexes.
  *
- * <p>Owner: the partition's lane, which alone appends, truncates, renames. Any thread may read what
- * a {@link LogView} has shown it, while it holds the segment: {@link #retain} before, {@link
- * #release} after. The owner holds it once itself; when the last holder lets go, the files are
- * closed. Deleting or renaming them does not wait for that, an open file outlives its name.
+ * <p>Owned by the partition's lane, which alone appends, truncates and renames. Any thread may read
+ * the range that a {@link LogView} exposes, between {@link #retain} and {@link #release}. The log
+ * holds one reference itself, and the last release closes the files. Deleting or renaming does not
+ * wait for readers, because an open file outlives its name.
  *
- * <p>Files are opened when they are first needed. While nobody but the owner holds the segment, the
- * owner may close them ({@link OpenFiles}); whoever comes to hold it in that moment waits for the
- * few microseconds that it takes, and opens them again.
+ * <p>Files are opened on first use. While the log holds the only reference, its lane may close them
+ * ({@link OpenFiles}). A concurrent reader spins for those few microseconds and then reopens them.
  */
 public final class Segment {
-  /** A smaller segment needs no offset index. */
+  /** An empty offset index is valid for a segment up to this size. */
   private static final int MIN_INDEXED_BYTES = 8 << 10;
 
-  /** A larger segment is not the result of one append. */
+  /** A larger segment cannot result from a single append, so its offset index must have entries. */
   private static final int MAX_UNINDEXED_BYTES = 64 << 20;
 
   private final long baseOffset;
@@ -45,18 +44,18 @@ public final class Segment {
   private volatile int size;
   private volatile OpenFiles openFiles = OpenFiles.UNBOUNDED;
 
-  /** Whether anybody has used the files lately; a lost update costs no more than opening them. */
+  /** The CLOCK reference bit for the open file cache. A lost update only costs a reopen. */
   private volatile boolean used;
 
-  /** Whether its files have yet to be made; they are with the first record. */
+  /** True until the first append creates the files of a new log's first segment. */
   private volatile boolean unmade;
 
-  /** The batches that recovery has skipped; null if there are none. */
+  /** The pending CRC check of the batches that recovery skipped, or null. */
   private volatile @Nullable Verification verification;
 
   private boolean sealed;
 
-  /** Whether something was cut off since it was last sealed. */
+  /** Whether the file was truncated since the segment was last sealed. */
   private boolean cut;
 
   private long firstTimestamp = -1;
@@ -71,11 +70,11 @@ public final class Segment {
   }
 
   /**
-   * Makes an empty segment. Files of the same base offset are replaced: only empty or orphaned ones
-   * can be there.
+   * Creates an empty segment. Existing files with the same base offset are replaced, since they can
+   * only be empty or orphaned.
    *
-   * @param preallocateBytes how large the file is made at once, 0 for not
-   * @param nowMs the time from which an empty segment's age counts
+   * @param preallocateBytes the initial file size, or 0 for no preallocation
+   * @param nowMs the creation time, from which the segment's age is measured
    */
   static Segment create(Path directory, long baseOffset, int preallocateBytes, long nowMs) {
     Segment segment = create(directory, baseOffset, "", nowMs);
@@ -92,8 +91,8 @@ public final class Segment {
   }
 
   /**
-   * The first segment of a new log. It has no files as long as it has no records: that a directory
-   * is empty tells as much, and a topic of a thousand partitions is made in a fraction of the time.
+   * Returns the first segment of a new log. Its files are created on the first append, which makes
+   * creating a topic with many partitions much faster.
    */
   static Segment ofNewLog(Path directory, long nowMs) {
     Segment segment =
@@ -102,7 +101,7 @@ public final class Segment {
     return segment;
   }
 
-  /** As the other one, with a suffix to the names of all its files. */
+  /** Creates an empty segment whose file names all have the given suffix. */
   static Segment create(Path directory, long baseOffset, String suffix, long nowMs) {
     SegmentFiles.createEmpty(directory, baseOffset, suffix);
     Path path = SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG + suffix);
@@ -110,7 +109,7 @@ public final class Segment {
   }
 
   /**
-   * Takes the file of a segment as it is, without looking at the indexes: all of the file counts as
+   * Opens an existing segment without loading its indexes. The whole file is assumed to hold
    * records.
    */
   static Segment open(Path path, long baseOffset, long nowMs) {
@@ -128,10 +127,10 @@ public final class Segment {
   }
 
   /**
-   * Takes the indexes from their files.
+   * Loads and sanity-checks the indexes.
    *
-   * @param endOffset no record of the segment has this offset or a larger one
-   * @return false if one is missing or cannot be right; then {@link LogRecovery} rebuilds them
+   * @param endOffset an exclusive upper bound on the segment's offsets
+   * @return false if an index is missing or corrupt, so that {@link LogRecovery} must rebuild them
    */
   boolean loadIndexes(long endOffset) {
     boolean sane =
@@ -145,8 +144,8 @@ public final class Segment {
   }
 
   /**
-   * Returns whether the time index is empty or zeroed although records have timestamps. Retention
-   * would take a zeroed one for records of 1970, and delete them.
+   * Returns true if the time index is empty or zeroed although the records have timestamps.
+   * Retention would date a zeroed index to 1970 and delete the records.
    */
   boolean lacksTimestamps() {
     long claimed = maxTimestamp().timestamp();
@@ -162,7 +161,7 @@ public final class Segment {
   }
 
   /**
-   * Returns a segment that is to take this one's place, with empty indexes whose names have a
+   * Returns a segment to replace this one, with empty indexes whose file names have the given
    * suffix.
    */
   Segment replacement(Path logFile, int bytes, String suffix) {
@@ -170,8 +169,8 @@ public final class Segment {
   }
 
   /**
-   * Returns whether the offset index was emptied, so that every read would scan the segment. It is
-   * rightly empty after a few appends only, which leave few time index entries.
+   * Returns true if the offset index was emptied, so that every read would scan the segment. An
+   * empty index is valid only after very few appends, which also leave few time index entries.
    */
   private boolean lacksOffsets() {
     return indexes.offsets().count() == 0
@@ -179,7 +178,7 @@ public final class Segment {
         && (indexes.times().count() > 2 || size > MAX_UNINDEXED_BYTES);
   }
 
-  /** Gives the files of a {@link #replacement} their proper names, the log file last. */
+  /** Renames the files of a {@link #replacement} to their final names, the log file last. */
   void takeNames() {
     indexes.renameTo(directory(), "");
     path = SegmentFiles.rename(path, SegmentFiles.path(directory(), baseOffset, SegmentFiles.LOG));
@@ -193,76 +192,84 @@ public final class Segment {
     return file.get() != null;
   }
 
-  /** Returns whether someone has deleted its log file. */
+  /** Returns true if the log file was deleted externally. */
   boolean isLogMissing() {
     return !unmade && Files.notExists(path);
   }
 
-  /** Returns whether someone has deleted one of its indexes. */
+  /** Returns true if an index file was deleted externally. */
   boolean isIndexMissing() {
     return !unmade && indexes.isFileMissing();
   }
 
-  /** Returns whether its {@link Verification} has found a damaged batch. */
+  /** Returns true if the {@link Verification} has found a corrupt batch. */
   boolean isDamaged() {
     Verification pending = verification();
     return pending != null && pending.isDamaged();
   }
 
-  /** Asks the owner to {@linkplain PartitionLog#repair repair} the log. Any thread. */
+  /** Schedules a {@linkplain PartitionLog#repair repair} of the log on its lane. Thread-safe. */
   void reportProblem() {
     openFiles.onProblem(directory());
   }
 
-  /** Returns the check of the batches that recovery has skipped; null once all are valid. */
+  /**
+   * Returns the pending CRC check of the batches that recovery skipped, or null once all are
+   * verified.
+   */
   @Nullable Verification verification() {
     Verification pending = verification;
     return pending == null || pending.isDone() ? null : pending;
   }
 
-  /** Recovery has skipped the batches between two offsets, which end at a position. */
+  /** Schedules a CRC check of the batches between two offsets, which recovery skipped. */
   void verifyLater(long fromOffset, long untilOffset, int until) {
     verification = new Verification(this, fromOffset, untilOffset, positionOf(fromOffset), until);
   }
 
-  /** All of its indexes; what changes them is for the owner. */
+  /** Returns the indexes. Only the owning lane may modify them. */
   SegmentIndexes indexes() {
     return indexes;
   }
 
-  /** Forgets the indexes; {@link #index} then makes them anew, batch by batch. */
+  /** Clears the indexes so that {@link #index} can rebuild them batch by batch. */
   SegmentIndexes clearIndexes() {
     sealed = false;
     return indexes.clear();
   }
 
-  /** Whether its files have been made; those of a new log are not before its first record. */
+  /**
+   * Returns true if the segment's files have been created. A new log has none until its first
+   * append.
+   */
   boolean hasFiles() {
     return !unmade;
   }
 
-  /** The offset after which it is named: no record in it has a smaller one. */
+  /**
+   * Returns the base offset, which names the files and is a lower bound on the segment's offsets.
+   */
   public long baseOffset() {
     return baseOffset;
   }
 
-  /** The file's path at the moment. */
+  /** Returns the current path of the log file. */
   public Path path() {
     return path;
   }
 
-  /** How many bytes of records it has. */
+  /** Returns the size of the records, excluding preallocated space. */
   public int sizeInBytes() {
     return size;
   }
 
-  /** Its largest timestamp and where that is; none if no record has one. */
+  /** Returns the largest timestamp and its offset, or {@code NONE} if no record has a timestamp. */
   public TimestampOffset maxTimestamp() {
     return indexes.maxTimestamp();
   }
 
   /**
-   * The time that retention goes by: the largest timestamp, or when the file was last written if
+   * Returns the time used for retention: the largest timestamp, or the file's modification time if
    * there is none.
    */
   public long largestTimestampMs() {
@@ -270,32 +277,32 @@ public final class Segment {
     return largest >= 0 ? largest : lastModifiedMs();
   }
 
-  /** Sets when the file was last written. */
+  /** Sets the log file's modification time. */
   void setLastModifiedMs(long timeMs) {
     SegmentFiles.setTimeMs(path, timeMs);
   }
 
-  /** When the file was last written. */
+  /** Returns the log file's modification time. */
   public long lastModifiedMs() {
     return unmade ? createdMs : SegmentFiles.timeMs(path);
   }
 
   /**
-   * Holds the segment.
+   * Adds a reference.
    *
-   * @return false if it has been closed already
+   * @return false if the segment is already closed
    */
   boolean retain() {
     return holders.retain();
   }
 
-  /** The owner lets go, of a segment that readers may still hold. */
+  /** Releases the log's own reference. Readers may still hold theirs. */
   void disown() {
     holders.disown();
     release();
   }
 
-  /** Lets go; the last one closes the files. */
+  /** Releases a reference. The last release closes the files. */
   void release() {
     int left = holders.release();
     if (left == 0) {
@@ -304,11 +311,12 @@ public final class Segment {
         openFiles.onClosed(this);
       }
     } else if (left < 0) {
-      throw new IllegalStateException("segment released too often: " + path);
+      throw new IllegalStateException(
+          "Segment was released more often than it was retained: " + path);
     }
   }
 
-  /** Counts its open files in from now on. On the owner. */
+  /** Registers the segment with a cache of open files. Runs on the owning lane. */
   void countIn(OpenFiles all) {
     openFiles = all;
     if (hasOpenFiles.get()) {
@@ -316,7 +324,7 @@ public final class Segment {
     }
   }
 
-  /** Whether the files have been used since this was last asked. */
+  /** Returns true if the files were used since the previous call. */
   boolean takeUsed() {
     boolean was = used;
     used = false;
@@ -324,7 +332,7 @@ public final class Segment {
   }
 
   /**
-   * Closes the files if nobody needs them at the moment. On the owner.
+   * Closes the files unless they are in use. Runs on the owning lane.
    *
    * @return false if they are in use
    */
@@ -335,7 +343,8 @@ public final class Segment {
       return false;
     }
     if ((open != null && !open.isIdle()) || !holders.exclude()) {
-      return holders.isEmpty(); // then its last holder closes them
+      // if there are no references, the last release closes the files
+      return holders.isEmpty();
     }
     try {
       closeAll();
@@ -360,7 +369,7 @@ public final class Segment {
     }
   }
 
-  /** The file, opened now if it was not. For the owner, and for who holds the segment. */
+  /** Returns the log file, opening it if necessary. The caller must hold a reference. */
   private AppendFile file() {
     used = true;
     AppendFile open = file.get();
@@ -376,11 +385,11 @@ public final class Segment {
       if (!(e.getCause() instanceof NoSuchFileException)) {
         throw e;
       } else if (!tried.equals(path)) {
-        return openFile(); // renamed meanwhile
+        return openFile(); // the file was renamed concurrently
       }
       throw new SegmentGoneException(tried);
     }
-    // Two may get here at once: the one that comes second takes the first one's.
+    // If two threads race to open the file, the loser uses the winner's.
     AppendFile theirs = file.compareAndExchange(null, mine);
     if (theirs != null) {
       mine.close();
@@ -390,7 +399,7 @@ public final class Segment {
     return mine;
   }
 
-  /** Opens the file now, for a holder who may read only after it has been deleted. */
+  /** Opens the log file now, so that it stays readable if it is deleted later. */
   void holdOpen() {
     file();
   }
@@ -399,25 +408,24 @@ public final class Segment {
     return file().channel();
   }
 
-  /** What of the file need not be waited for. */
+  /** Returns the estimate of which parts of the file are in the page cache. */
   Warmth warmth() {
     return warmth;
   }
 
-  /** The bytes of the offset index. */
   long offsetIndexBytes() {
     return (long) indexes.offsets().count() * OffsetIndex.ENTRY_BYTES;
   }
 
-  /** The bytes of the time index. */
   long timeIndexBytes() {
     return (long) indexes.times().count() * TimeIndex.ENTRY_BYTES;
   }
 
-  /** Where to begin to look for the batch that holds an offset: the start of some batch. */
+  /** Returns the position of a batch from which to scan for an offset. */
   int positionOf(long offset) {
     int position = indexes.offsets().lookup(offset);
-    return position >= 0 && position < size ? position : 0; // index entries have no checksum
+    // bounds-checked because index entries have no checksum
+    return position >= 0 && position < size ? position : 0;
   }
 
   AbortedTxnIndex txnIndex() {
@@ -425,9 +433,9 @@ public final class Segment {
   }
 
   /**
-   * Makes the files, if it has none yet.
+   * Creates the files if they do not exist yet.
    *
-   * @param preallocateBytes as with {@link #create}
+   * @param preallocateBytes as in {@link #create}
    */
   void make(int preallocateBytes) {
     if (unmade) {
@@ -437,8 +445,8 @@ public final class Segment {
   }
 
   /**
-   * Takes whole batches whose offsets are set, and what the indexes need to know of them. They are
-   * in the file after {@link #write}; the buffer is retained until then, its indices stand.
+   * Stages complete batches with assigned offsets and indexes them. The buffer is retained until
+   * {@link #write} puts them in the file, and its indexes are not changed.
    */
   void stage(ByteBuf records, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
     int position = size;
@@ -453,17 +461,17 @@ public final class Segment {
     size = position + bytes;
   }
 
-  /** Writes what is staged, with one system call. */
+  /** Writes the staged batches with one system call. */
   void write() {
     AppendFile open = file.get();
-    if (open != null) { // else nothing can be staged
+    if (open != null) { // a closed file has no staged batches
       open.write();
     }
   }
 
   /**
-   * Gives up what is staged; the segment ends at a position again. {@link #truncateIndexes} comes
-   * next.
+   * Discards the staged batches and truncates the log file to a position. Must be followed by
+   * {@link #truncateIndexes}.
    */
   void unstage(int position) {
     if (!unmade) {
@@ -473,8 +481,8 @@ public final class Segment {
   }
 
   /**
-   * Appends what a compaction has left over: as {@link #stage} and {@link #write}, but with gaps
-   * between the batches, each of which counts by itself.
+   * Appends and writes the output of a compaction. The batches may have offset gaps, so each is
+   * indexed separately.
    */
   void appendCleaned(ByteBuf batches, int indexIntervalBytes) throws InvalidRecordException {
     int position = size;
@@ -493,14 +501,14 @@ public final class Segment {
     size = position + bytes;
   }
 
-  /** Takes note of a run of batches in the indexes. */
+  /** Updates the indexes for a run of appended batches. */
   void index(
       int position, int bytes, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
     indexes.note(position, bytes, lastOffset, largest, indexIntervalBytes);
     sealed = false;
   }
 
-  /** Whether another append must go to a new segment. */
+  /** Returns true if the next append must go to a new segment. */
   boolean mustRoll(
       LogConfig config,
       long rollMs,
@@ -515,7 +523,8 @@ public final class Segment {
   }
 
   /**
-   * How long ago, in record time, its first batch was; in broker time if that one has no timestamp.
+   * Returns the segment's age, measured in record time from its first batch, or in broker time if
+   * that batch has no timestamp.
    */
   private long ageMs(long appendTimestamp, long nowMs) {
     if (!firstTimestampKnown && size > 0) {
@@ -535,11 +544,11 @@ public final class Segment {
   }
 
   /**
-   * Ends the segment: a last entry in the time index, all indexes on file, the file cut to what is
-   * used. What was cut off is off the disk from then on: the power cannot bring it back beside the
-   * segment that comes next.
+   * Finishes the segment: adds a final time index entry, writes the indexes and trims preallocated
+   * space. Any earlier truncation is fsynced, so that a power loss cannot restore records that
+   * overlap the next segment.
    *
-   * @return false if all of that was so already
+   * @return false if the segment was already sealed or has no files
    */
   boolean seal() {
     if (sealed || unmade) {
@@ -558,8 +567,8 @@ public final class Segment {
   }
 
   /**
-   * Forces all that has been written. Any thread that holds the segment: when its turn comes, a
-   * truncation may have made it the active one again, and its owner be writing.
+   * Fsyncs the log file and the transaction index. Any thread that holds a reference may call this,
+   * even if a truncation has made the segment active again and its lane is appending.
    */
   void force() {
     if (!unmade) {
@@ -568,32 +577,35 @@ public final class Segment {
     }
   }
 
-  /** Forces the index files as well; after {@link #seal}. */
+  /** Fsyncs the log file and all indexes. Call after {@link #seal}. */
   void forceSealed() {
     force();
     indexes.force();
   }
 
   /**
-   * An offset that every record before a position is below; -1 if only the end of the segment is
-   * known to be one.
+   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
+   * has none.
    */
   long boundAt(int position) {
     return indexes.offsets().boundAt(position);
   }
 
-  /** Scans the batches between two positions, with the calling thread's cursor. */
+  /** Returns the calling thread's cursor over the batches between two positions. */
   BatchCursor cursor(int from, int until) {
     return BatchCursor.ofThread().over(path, channel(), from, until);
   }
 
-  /** Scans the batches to the end from the last one that the index knows at or before an offset. */
+  /**
+   * Returns a cursor from the last index entry at or before an offset to the end of the segment.
+   */
   BatchCursor cursorFrom(long offset) {
     return cursor(positionOf(offset), size);
   }
 
   /**
-   * Scans the batches from the last one that the index knows to the end, to find out where that is.
+   * Returns a cursor from the last index entry to the end of the segment, for finding the end
+   * offset.
    */
   BatchCursor cursorFromLastEntry() {
     return cursorFrom(baseOffset + Integer.MAX_VALUE);
@@ -602,7 +614,7 @@ public final class Segment {
   /**
    * Finds the first batch whose last offset is at or above an offset.
    *
-   * @param until the position where what may be seen ends
+   * @param endPosition the end of the visible range
    * @return the calling thread's cursor on that batch, or null if there is none
    */
   @Nullable BatchCursor find(long offset, int until) {
@@ -610,8 +622,8 @@ public final class Segment {
   }
 
   /**
-   * As {@link #find}, from the start of a batch that is not after the one looked for. If a damaged
-   * index has given another position, the search is repeated from the start of the segment.
+   * Finds a batch like {@link #find}, scanning from the position of a batch at or before it. If a
+   * corrupt index gave a wrong position, the scan restarts from the beginning of the segment.
    */
   @Nullable BatchCursor findFrom(int from, long offset, int until) {
     if (from >= until) {
@@ -634,14 +646,14 @@ public final class Segment {
     }
   }
 
-  /** Cuts what is not a batch off the end. The indexes know nothing of it. */
+  /** Truncates invalid bytes, which have no index entries, from the end of the file. */
   void cutTail(int position) {
     file().truncate(position);
     size = position;
     cut = true;
   }
 
-  /** Truncates the log file at the end of a batch. {@link #truncateIndexes} comes next. */
+  /** Truncates the log file at a batch boundary. Must be followed by {@link #truncateIndexes}. */
   void truncateLog(int position) {
     AppendFile open = file();
     Verification pending = verification;
@@ -658,7 +670,7 @@ public final class Segment {
     }
   }
 
-  /** Drops the index entries from an offset on. Can be repeated after a failure. */
+  /** Removes the index entries at or above an offset. Can be retried after a failure. */
   void truncateIndexes(long offset) {
     if (!unmade) {
       sealed = false;
@@ -668,8 +680,8 @@ public final class Segment {
   }
 
   /**
-   * Renames all of its files: to their own names with a suffix, such as {@link
-   * SegmentFiles#DELETED}, or without one.
+   * Renames all of the segment's files to have the given suffix, such as {@link
+   * SegmentFiles#DELETED}, or none.
    */
   void renameTo(String suffix) {
     Path directory = directory();
@@ -679,7 +691,7 @@ public final class Segment {
     indexes.renameTo(directory, suffix);
   }
 
-  /** Deletes its files. Readers that hold it can go on. */
+  /** Deletes the files. Readers that have them open are unaffected. */
   void deleteFiles() {
     SegmentFiles.delete(path);
     indexes.files().forEach(SegmentFiles::delete);

@@ -13,21 +13,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tidies up what a partition's directory holds besides its segments, in the order that stock does:
- * deletions that were under way end, compactions that had not ended are undone, those that had are
- * carried through.
+ * Cleans up temporary files in a partition directory at startup, in the same order as Apache Kafka:
+ * it finishes pending deletions, discards incomplete compactions and completes interrupted swaps.
  */
 final class SegmentDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentDirectory.class);
 
   private SegmentDirectory() {}
 
-  /** Tidies up and returns the {@code .log} files in the order of their offsets. */
+  /** Cleans up the directory and returns its {@code .log} files in offset order. */
   static List<Path> tidy(Path directory) {
     List<Path> files = list(directory);
     if (files.stream().noneMatch(SegmentDirectory::isLeftover)) {
-      // As good as always, and looked at once only: a broker opens thousands of these before it can
-      // answer anybody.
+      // Fast path with a single directory listing, because a broker loads thousands of logs before
+      // it can serve requests.
       return segmentsWithoutOrphans(directory, files);
     }
     long lowestCleaned = Long.MAX_VALUE;
@@ -41,9 +40,9 @@ final class SegmentDirectory {
         SegmentFiles.delete(file);
       }
     }
-    // A compaction renames its outputs from .cleaned to .swap from the highest offset down: what is
-    // left as .cleaned says that the
-    // renaming had not ended, so that the sources still hold and the outputs above it must go.
+    // Compaction renames its outputs from .cleaned to .swap in descending offset order. A remaining
+    // .cleaned file means that the renaming did not finish, so the sources are still valid and the
+    // .swap files at or above it must be deleted.
     List<Path> swaps = new ArrayList<>();
     for (Path file : list(directory)) {
       String name = file.getFileName().toString();
@@ -52,7 +51,7 @@ final class SegmentDirectory {
         if (offset == null
             || offset >= lowestCleaned
             || !name.endsWith(SegmentFiles.LOG + SegmentFiles.SWAP)) {
-          // Index files are made anew from the log file.
+          // Index files are rebuilt from the log file.
           SegmentFiles.delete(file);
         } else {
           swaps.add(file);
@@ -63,7 +62,7 @@ final class SegmentDirectory {
     return segmentsWithoutOrphans(directory, list(directory));
   }
 
-  /** The {@code .log} files of a directory in the order of their offsets; nothing is changed. */
+  /** Returns a directory's {@code .log} files in offset order, without modifying anything. */
   static List<Path> logFiles(Path directory) {
     return list(directory).stream()
         .filter(
@@ -103,12 +102,12 @@ final class SegmentDirectory {
     for (Path swap : swaps) {
       String name = swap.getFileName().toString();
       Path to = directory.resolve(name.substring(0, name.length() - SegmentFiles.SWAP.length()));
-      LOG.info("completing an interrupted swap file={}", to);
+      LOG.info("Completing an interrupted swap of a compacted segment file={}", to);
       Directories.rename(swap, to);
     }
   }
 
-  /** The offset after the last batch in a file. */
+  /** Returns the offset after the last batch in a file. */
   private static long endOf(Path file, long baseOffset) {
     Segment segment = Segment.open(file, baseOffset, 0);
     long end = baseOffset;
@@ -137,7 +136,7 @@ final class SegmentDirectory {
         logs.add(file);
       } else if (isSegmentFile(name)
           && !Files.exists(SegmentFiles.path(directory, offset, SegmentFiles.LOG))) {
-        LOG.warn("index without a log file deleted file={}", file);
+        LOG.warn("Deleting an orphaned index file that has no log file file={}", file);
         SegmentFiles.delete(file);
       }
     }

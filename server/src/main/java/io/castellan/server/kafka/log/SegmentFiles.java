@@ -11,7 +11,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How the files in a partition's directory are named. */
+/** File naming and basic file operations for the segments in a partition directory. */
 final class SegmentFiles {
   static final String LOG = ".log";
   static final String OFFSET_INDEX = ".index";
@@ -19,20 +19,20 @@ final class SegmentFiles {
   static final String TXN_INDEX = ".txnindex";
   static final String SNAPSHOT = ".snapshot";
 
-  /** A file that is out of use and will be removed. */
+  /** The suffix of a file that is scheduled for deletion. */
   static final String DELETED = ".deleted";
 
-  /** The output of a compaction that has not ended. */
+  /** The suffix of a compacted segment that has not been swapped in yet. */
   static final String CLEANED = ".cleaned";
 
-  /** The output of a compaction that has ended and is to take its sources' place. */
+  /** The suffix of a complete compacted segment that is replacing its sources. */
   static final String SWAP = ".swap";
 
   private static final int DIGITS = 20;
 
   private SegmentFiles() {}
 
-  /** The file of an offset: 20 digits and a suffix. */
+  /** Returns the path of a file named with the 20-digit offset and a suffix. */
   static Path path(Path directory, long offset, String suffix) {
     return directory.resolve(name(offset) + suffix);
   }
@@ -42,7 +42,7 @@ final class SegmentFiles {
     return "0".repeat(DIGITS - digits.length()) + digits;
   }
 
-  /** The offset in a file's name up to its first dot, or null if that is no number. */
+  /** Returns the offset before the first dot of a file name, or null if that is not a number. */
   static @Nullable Long offsetOf(String fileName) {
     int dot = fileName.indexOf('.');
     if (dot <= 0) {
@@ -61,12 +61,12 @@ final class SegmentFiles {
   }
 
   /**
-   * Makes the empty files of a segment, in place of those of the same offset. All that a stock
-   * broker makes: so it finds them when it opens the directory after a crash. Their names are
-   * forced with the first flush, as the records are. If one of them cannot be made, none is left: a
-   * log file without a segment would hide the records that the segment before it gets instead.
+   * Creates a segment's empty log and index files, replacing any with the same base offset. These
+   * are the files that Apache Kafka expects to find after a crash. The directory is fsynced with
+   * the first flush. If one file cannot be created, all are removed, because a stray log file would
+   * hide the records then appended to the previous segment.
    *
-   * @param suffix of their names, {@link #CLEANED} for the output of a compaction
+   * @param suffix the file name suffix, such as {@link #CLEANED} for compaction output
    */
   static void createEmpty(Path directory, long offset, String suffix) {
     try {
@@ -81,10 +81,10 @@ final class SegmentFiles {
   }
 
   /**
-   * Deletes what there is of the files of a segment that could not be made.
+   * Deletes the files of a segment whose creation failed. {@link LogRecovery} removes any that
+   * remain.
    *
-   * @param why it could not, told of what cannot be deleted either: {@link LogRecovery} sees to
-   *     that
+   * @param cause the original failure, to which deletion errors are added as suppressed exceptions
    */
   static void deleteAll(Path directory, long offset, String suffix, StorageException why) {
     for (String kind : List.of(LOG, OFFSET_INDEX, TIME_INDEX, TXN_INDEX)) {
@@ -109,28 +109,27 @@ final class SegmentFiles {
     }
   }
 
-  /** Sets when a file was last written. */
   static void setTimeMs(Path file, long timeMs) {
     try {
       Files.setLastModifiedTime(file, FileTime.fromMillis(timeMs));
     } catch (IOException e) {
-      throw StorageException.failed("set the time of", file, e);
+      throw StorageException.failed("set the modification time of", file, e);
     }
   }
 
-  /** When a file was last written; 0 if it has gone. */
+  /** Returns a file's modification time, or 0 if it does not exist. */
   static long timeMs(Path file) {
     try {
       return Files.getLastModifiedTime(file).toMillis();
     } catch (NoSuchFileException e) {
-      // Renamed between the look at its name and the look at the file: it is being deleted.
+      // The file was concurrently renamed for deletion.
       return 0;
     } catch (IOException e) {
-      throw StorageException.failed("read the time of", file, e);
+      throw StorageException.failed("read the modification time of", file, e);
     }
   }
 
-  /** Renames a file, whose new name is not forced yet, and returns where it is now. */
+  /** Atomically renames a file, without an fsync of the directory, and returns the new path. */
   static Path rename(Path from, Path to) {
     try {
       return Files.move(
@@ -140,12 +139,12 @@ final class SegmentFiles {
     }
   }
 
-  /** Renames a file, if there is one, and returns the new name. */
+  /** Renames a file if it exists, and returns the new path either way. */
   static Path renameIfExists(Path from, Path to) {
     return Files.exists(from) ? rename(from, to) : to;
   }
 
-  /** Deletes a file, if there is one. */
+  /** Deletes a file if it exists. */
   static void delete(Path file) {
     try {
       Files.deleteIfExists(file);

@@ -5,8 +5,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * A segment's file does not exist. Usually the reader's view is old and the log has deleted the
- * segment since; otherwise someone else has deleted the file, and the log must be {@linkplain
+ * Thrown when a segment's file does not exist. Usually the reader's view is stale and the log has
+ * deleted the segment. Otherwise the file was deleted externally and the log must be {@linkplain
  * PartitionLog#repair repaired}.
  */
 final class SegmentGoneException extends StorageException {
@@ -14,6 +14,8 @@ final class SegmentGoneException extends StorageException {
 
   SegmentGoneException(Path path) {
     super(
-        path + ": deleted while it was looked up", path, new NoSuchFileException(path.toString()));
+        path + ": the segment file was deleted during the lookup",
+        path,
+        new NoSuchFileException(path.toString()));
   }
 }

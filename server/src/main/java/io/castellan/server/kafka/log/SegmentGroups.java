@@ -4,17 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Puts neighbouring segments together that become one when they are compacted: as many as fit into
- * one segment, by the bytes that they have now.
+ * Groups adjacent segments that compaction merges into one. A group holds as many as fit in one
+ * segment at their current sizes.
  */
 final class SegmentGroups {
   private SegmentGroups() {}
 
   /**
-   * Groups segments, in their order.
+   * Groups the segments to compact, in offset order.
    *
-   * @param segments what is to be compacted
-   * @param limitOffset the offset after the last of them
+   * @param limitOffset the offset after the last segment
    */
   static List<List<Segment>> of(List<Segment> segments, long limitOffset, LogConfig config) {
     List<List<Segment>> groups = new ArrayList<>();
@@ -28,8 +27,8 @@ final class SegmentGroups {
       bytes += segment.sizeInBytes();
       offsetIndexBytes += segment.offsetIndexBytes();
       timeIndexBytes += segment.timeIndexBytes();
-      // An empty segment adds no offsets: it always goes along, or every 2 billion offsets would
-      // leave one behind for ever.
+      // Empty segments are exempt from the offset range limit. Otherwise one would be left behind
+      // for every 2^31 offsets.
       boolean fits =
           bytes <= config.segmentBytes()
               && offsetIndexBytes <= config.segmentIndexBytes()

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The indexes of one segment: where offsets are, where timestamps are, which transactions were
- * aborted. As to owner and readers, as {@link Segment}.
+ * The offset, time and aborted transaction indexes of one segment. The threading rules of {@link
+ * Segment} apply.
  */
 final class SegmentIndexes {
   private final long baseOffset;
@@ -17,8 +17,10 @@ final class SegmentIndexes {
   private int bytesSinceEntry;
 
   /**
-   * @param suffix of the files' names, empty for a segment in use
-   * @param onOpen told when a file has been opened
+   * Creates empty indexes.
+   *
+   * @param suffix the file name suffix, empty for a live segment
+   * @param onOpen called when an index file is opened
    */
   SegmentIndexes(Path directory, long baseOffset, String suffix, Runnable onOpen) {
     this.baseOffset = baseOffset;
@@ -37,7 +39,7 @@ final class SegmentIndexes {
             SegmentFiles.path(directory, baseOffset, SegmentFiles.TXN_INDEX + suffix));
   }
 
-  /** Takes the entries from the files; false if one is missing or cannot be right. */
+  /** Loads the indexes. Returns false if one is missing or corrupt. */
   boolean load(int segmentBytes) {
     boolean sane =
         offsets.load()
@@ -51,7 +53,7 @@ final class SegmentIndexes {
     return sane;
   }
 
-  /** Returns whether every entry is of an offset before this one. */
+  /** Returns true if every entry refers to an offset below this one. */
   boolean endBefore(long endOffset) {
     List<AbortedTxn> aborted = txns.all();
     return offsets.lastOffset() < endOffset
@@ -59,7 +61,7 @@ final class SegmentIndexes {
         && (aborted.isEmpty() || aborted.get(aborted.size() - 1).lastOffset() < endOffset);
   }
 
-  /** Returns whether a file that has entries is gone. */
+  /** Returns true if an index file that has entries was deleted. */
   boolean isFileMissing() {
     return offsets.isFileMissing()
         || times.isFileMissing()
@@ -67,9 +69,9 @@ final class SegmentIndexes {
   }
 
   /**
-   * Forgets everything, to be made anew until {@link #onMade}. The offset index has another name
-   * meanwhile, which the next start deletes: a crash must not leave indexes that look whole, but
-   * lack transactions that were aborted.
+   * Clears the indexes for a rebuild, which ends with {@link #onMade}. Meanwhile the offset index
+   * has a temporary name that startup deletes, so that a crash cannot leave indexes that look
+   * complete but lack aborted transactions.
    */
   SegmentIndexes clear() {
     offsets.delete();
@@ -81,7 +83,10 @@ final class SegmentIndexes {
     return this;
   }
 
-  /** All of the segment has been noted since {@link #clear}. */
+  /**
+   * Completes the rebuild started by {@link #clear}: fsyncs the transaction index, then restores
+   * the offset index's name.
+   */
   void onMade() {
     txns.force();
     offsets.renamed(SegmentFiles.renameIfExists(offsets.path(), offsetIndex("")));
@@ -105,12 +110,12 @@ final class SegmentIndexes {
     return txns;
   }
 
-  /** The largest timestamp and where that is; none if no record has one. */
+  /** Returns the largest timestamp and its offset, or {@code NONE} if no record has a timestamp. */
   TimestampOffset maxTimestamp() {
     return maxTimestamp;
   }
 
-  /** Takes note of a run of batches. */
+  /** Updates the indexes for a run of appended batches. */
   void note(int position, int bytes, long lastOffset, TimestampOffset largest, int intervalBytes) {
     if (largest.timestamp() > maxTimestamp.timestamp()) {
       maxTimestamp = largest;
@@ -123,24 +128,26 @@ final class SegmentIndexes {
     bytesSinceEntry += bytes;
   }
 
-  /** Whether one of them may not grow any more. */
+  /** Returns true if the offset index or the time index is full. */
   boolean isFull(int maxBytes) {
     return offsets.isFull(maxBytes) || times.isFull(maxBytes);
   }
 
-  /** Puts everything into the files, with a last entry for the largest timestamp. */
+  /**
+   * Adds a final time index entry for the largest timestamp and writes all entries to the files.
+   */
   void save() {
     times.append(maxTimestamp);
     saveUnended();
   }
 
-  /** Puts everything into the files; more entries will follow. */
+  /** Writes the buffered entries to the files, without a final time index entry. */
   void saveUnended() {
     offsets.save();
     times.save();
   }
 
-  /** Drops the entries of offsets from one on; {@link #largestIs} comes next. */
+  /** Removes the entries at or above an offset. Must be followed by {@link #largestIs}. */
   void truncateTo(long offset) {
     offsets.truncateTo(offset);
     times.truncateTo(offset);
@@ -148,18 +155,18 @@ final class SegmentIndexes {
     bytesSinceEntry = 0;
   }
 
-  /** What is left has this largest timestamp. */
+  /** Sets the largest timestamp of the records that remain after a truncation. */
   void largestIs(TimestampOffset largest) {
     maxTimestamp = largest;
   }
 
-  /** Forces the files of offsets and timestamps, after {@link #save}. */
+  /** Fsyncs the offset and time indexes. Call after {@link #save}. */
   void force() {
     offsets.force();
     times.force();
   }
 
-  /** Renames the files: to their own names with a suffix. */
+  /** Renames the index files to have the given suffix. */
   void renameTo(Path directory, String suffix) {
     offsets.renamed(
         SegmentFiles.renameIfExists(
@@ -175,12 +182,12 @@ final class SegmentIndexes {
             SegmentFiles.path(directory, baseOffset, SegmentFiles.TXN_INDEX + suffix)));
   }
 
-  /** The files, whether they exist or not. */
+  /** Returns the paths of the index files, which need not exist. */
   List<Path> files() {
     return List.of(offsets.path(), times.path(), txns.path());
   }
 
-  /** Closes the files; they open again when they are needed. No thread may be reading. */
+  /** Closes the files, which reopen on demand. No thread may be reading. */
   void close() {
     offsets.close();
     times.close();

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a log in the order of their offsets; never none, the last is the one that grows.
- * Owned by the partition's lane, but for {@link #array}, which may be handed to readers: a change
- * makes another one.
+ * The segments of a log in offset order. There is always at least one, and the last is the active
+ * segment. Owned by the partition's lane. The {@link #array} is copy-on-write and may be shared
+ * with readers.
  */
 final class SegmentList {
   private final Path directory;
@@ -18,14 +18,14 @@ final class SegmentList {
   private Segment[] segments;
   private OpenFiles openFiles = OpenFiles.UNBOUNDED;
 
-  /** A list of at least one segment. */
+  /** Creates the list, which must have at least one segment. */
   SegmentList(Path directory, List<Segment> segments, DeletionQueue deletions) {
     this.directory = directory;
     this.segments = segments.toArray(new Segment[0]);
     this.deletions = deletions;
   }
 
-  /** Counts the open files of its segments in, now and later. */
+  /** Registers current and future segments with a cache of open files. */
   void countIn(OpenFiles all) {
     openFiles = all;
     for (Segment segment : segments) {
@@ -45,7 +45,7 @@ final class SegmentList {
     return segments[segments.length - 1];
   }
 
-  /** The last one, with files to write to. */
+  /** Returns the active segment, creating its files if necessary. */
   Segment writable(LogConfig config) {
     Segment active = active();
     active.make(config.preallocatedBytes());
@@ -56,7 +56,7 @@ final class SegmentList {
     return segments.length;
   }
 
-  /** Adds an empty segment at the end, so that the one before is written to no more. */
+  /** Adds a new, empty active segment. */
   void add(long baseOffset, LogConfig config, long nowMs) {
     Segment next = Segment.create(directory, baseOffset, config.preallocatedBytes(), nowMs);
     next.countIn(openFiles);
@@ -64,7 +64,7 @@ final class SegmentList {
     segments[segments.length - 1] = next;
   }
 
-  /** Returns the segment that an offset belongs to, which must not be before the first one. */
+  /** Returns the segment that contains an offset, which must not be below the first base offset. */
   Segment floor(long offset) {
     int index = segments.length - 1;
     while (segments[index].baseOffset() > offset) {
@@ -73,20 +73,20 @@ final class SegmentList {
     return segments[index];
   }
 
-  /** Returns the offset after a segment of the list. */
+  /** Returns the next segment's base offset, or the log end offset for the active segment. */
   long endOf(Segment segment, long logEndOffset) {
     int next = Arrays.asList(segments).indexOf(segment) + 1;
     return next < segments.length ? segments[next].baseOffset() : logEndOffset;
   }
 
-  /** Takes the oldest ones out of the list. */
+  /** Removes and returns the oldest segments. */
   List<Segment> dropFirst(int count) {
     List<Segment> gone = List.of(Arrays.copyOf(segments, count));
     segments = Arrays.copyOfRange(segments, count, segments.length);
     return gone;
   }
 
-  /** Takes those that begin after an offset out of the list; the last one comes first. */
+  /** Removes the segments that start after an offset and returns them, newest first. */
   List<Segment> dropAfter(long offset) {
     int kept = segments.length;
     while (segments[kept - 1].baseOffset() > offset) {
@@ -98,10 +98,13 @@ final class SegmentList {
     return gone;
   }
 
-  /** Takes all out of the list, renames their files and begins again with an empty segment. */
+  /**
+   * Marks all segments for deletion and replaces them with one empty segment. Returns the old
+   * segments.
+   */
   List<Segment> replaceAll(long baseOffset, LogConfig config, long nowMs) {
     List<Segment> gone = List.of(segments);
-    // Before the new one is made: it may have the name of one of them.
+    // Rename first, because the new segment may have the same name as an old one.
     gone.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
     segments =
         new Segment[] {Segment.create(directory, baseOffset, config.preallocatedBytes(), nowMs)};
@@ -110,12 +113,12 @@ final class SegmentList {
   }
 
   /**
-   * Puts the output of a compaction in its sources' place: {@code .cleaned} becomes {@code .swap},
-   * the sources {@code .deleted}, {@code .swap} the segment. A crash before the first of these
-   * renames leaves the sources, one after it the output, which {@link SegmentDirectory} sees to.
+   * Swaps a compacted segment in for its sources with three renames: {@code .cleaned} to {@code
+   * .swap}, the sources to {@code .deleted}, and {@code .swap} to the final name. A crash before
+   * the first rename keeps the sources; after it, {@link SegmentDirectory} completes the swap.
    *
-   * @return false, with nothing done, if the sources are not all in the list, one after the other,
-   *     before the last segment
+   * @return false, with nothing changed, unless the sources are still consecutive closed segments
+   *     of this list
    */
   boolean replace(Segment cleaned, List<Segment> sources) {
     int from = Arrays.asList(segments).indexOf(sources.get(0));
@@ -137,7 +140,7 @@ final class SegmentList {
     return true;
   }
 
-  /** Puts another segment in the place of one, or with null removes it. No file is touched. */
+  /** Replaces a segment in the list, or removes it if {@code next} is null. No file is touched. */
   void substitute(Segment old, @Nullable Segment next) {
     List<Segment> changed = new ArrayList<>(Arrays.asList(segments));
     if (next == null) {
@@ -149,14 +152,12 @@ final class SegmentList {
     segments = changed.toArray(new Segment[0]);
   }
 
-  /** Renames the files of segments that are out of the list. */
+  /** Adds the {@code .deleted} suffix to the files of removed segments. */
   static void markDeleted(List<Segment> gone) {
     gone.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
   }
 
-  /**
-   * Has the files of segments that are out of the list, and renamed, deleted at a time or later.
-   */
+  /** Schedules the deletion of segments that have been removed and renamed. */
   void deleteAt(List<Segment> gone, long dueMs) {
     for (Segment segment : gone) {
       deletions.add(
@@ -168,7 +169,7 @@ final class SegmentList {
     }
   }
 
-  /** Lets go of all files. */
+  /** Releases the log's reference to every segment. */
   void release() {
     for (Segment segment : segments) {
       segment.disown();

@@ -11,38 +11,39 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Builds the replacement of a segment whose files were deleted or damaged while the log is open. On
- * the log's lane.
+ * Builds a replacement for a segment whose files were deleted or corrupted while the log is open.
+ * Runs on the log's lane.
  *
- * <p>The replacement is a new {@link Segment}, so readers of the old one are not disturbed. It is
- * built under names that any start deletes, and its log file is renamed last: a failure leaves the
- * old segment in use and the problem visible to the next check.
+ * <p>The replacement is a new {@link Segment}, so readers of the old one are unaffected. It is
+ * built under temporary names that startup deletes, and its log file is renamed last. A failure
+ * therefore leaves the old segment in use, and the next check detects the problem again.
  */
 final class SegmentRepair {
   private static final String SUFFIX = ".repair" + SegmentFiles.DELETED;
 
   /**
-   * A copy.
+   * The result of copying a segment.
    *
-   * @param lostFrom the first offset that it lacks, or -1 if it has every batch
+   * @param lostFrom the first offset that was lost, or -1 if every batch was copied
    */
   record Result(Segment segment, long lostFrom) {}
 
-  /** The end of a run of valid batches, as a position and as the next offset. */
+  /** The end of a run of valid batches, as a file position and the next offset. */
   record End(int position, long offset) {}
 
   private SegmentRepair() {}
 
-  /** Rebuilds the indexes from the log file, which stays as it is. */
+  /** Rebuilds the indexes from the log file, which is not modified. */
   static Segment reindex(Segment old, int indexIntervalBytes) {
     return install(old, old.path(), old.sizeInBytes(), indexIntervalBytes);
   }
 
   /**
-   * Copies the valid batches into a new file. An open file is readable even after it was deleted.
+   * Copies a segment's valid batches into a new file. An open file stays readable after it is
+   * deleted.
    *
    * @param endOffset the offset after the segment
-   * @param onLoss receives the first lost offset, while the damage is still in the file
+   * @param onLoss receives the first lost offset before the corrupt file is replaced
    */
   static Result copy(Segment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
     Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
@@ -86,11 +87,12 @@ final class SegmentRepair {
   }
 
   /**
-   * Advances a cursor over batches with valid checksums and ascending offsets.
+   * Advances a cursor over batches with valid CRCs and ascending offsets.
    *
-   * @param offset the smallest that the first batch may have
-   * @param endOffset no batch may reach it; the checksum does not cover a batch's base offset
-   * @param wanted the position at which to stop, or at the end of the batch that spans it
+   * @param offset the lowest valid offset for the first batch
+   * @param endOffset an exclusive upper bound on offsets, needed because the CRC does not cover the
+   *     base offset
+   * @param stopPosition the scan ends at the first batch boundary at or after this position
    */
   static End scanValid(BatchCursor cursor, long offset, long endOffset, int wanted) {
     int position = cursor.position();
@@ -116,7 +118,7 @@ final class SegmentRepair {
     for (long at = from; at < until; ) {
       long moved = old.channel().transferTo(at, until - at, to);
       if (moved <= 0) {
-        throw new EOFException("end of " + old.path() + " at position " + at);
+        throw new EOFException("unexpected end of file " + old.path() + " at position " + at);
       }
       at += moved;
     }

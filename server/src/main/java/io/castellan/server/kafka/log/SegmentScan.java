@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.util.function.IntConsumer;
 
 /**
- * Reads a segment from one end to the other, whole batches, in few large reads. The buffer grows to
- * the size of a batch that is larger, and shrinks again with the next segment. Used by one thread.
+ * Reads a segment's batches sequentially, in large reads. The buffer grows to fit an oversized
+ * batch and shrinks again for the next segment. Not thread-safe.
  */
 final class SegmentScan implements AutoCloseable {
   private final int bufferBytes;
@@ -23,16 +23,18 @@ final class SegmentScan implements AutoCloseable {
   private int until;
 
   /**
-   * @param bufferBytes how much is read at a time
-   * @param onRead told how many bytes were read, each time
+   * Creates a scanner.
+   *
+   * @param bufferBytes the size of each read
+   * @param onRead receives the number of bytes after each read
    */
-  @SuppressWarnings("NullAway.Init") // The segment is set by over(), the only way to begin.
+  @SuppressWarnings("NullAway.Init") // reset() sets the segment before any use.
   SegmentScan(int bufferBytes, IntConsumer onRead) {
     this.bufferBytes = Math.max(bufferBytes, RecordBatch.HEADER_SIZE);
     this.onRead = onRead;
   }
 
-  /** Begins with the batch at a position of a segment, which must be held. */
+  /** Starts a scan at a batch position. The caller must hold a reference to the segment. */
   SegmentScan over(Segment source, int from) {
     segment = source;
     position = from;
@@ -47,10 +49,10 @@ final class SegmentScan implements AutoCloseable {
   }
 
   /**
-   * Moves to the next batch or message set.
+   * Advances to the next batch or message set.
    *
-   * @return false at the segment's end
-   * @throws InvalidRecordException at an entry that cannot be, or that the end cuts short
+   * @return false at the end of the segment
+   * @throws InvalidRecordException if the entry is malformed or incomplete
    */
   boolean next() throws InvalidRecordException {
     while (!records.next()) {
@@ -63,12 +65,12 @@ final class SegmentScan implements AutoCloseable {
     return true;
   }
 
-  /** The batch, as long as {@link #next} is not called again. */
+  /** Returns the current batch, which is valid until the next call to {@link #next}. */
   Records records() {
     return records;
   }
 
-  /** Where the batch begins in the segment's file. */
+  /** Returns the file position of the current batch. */
   int position() {
     return position + records.position();
   }
@@ -103,7 +105,7 @@ final class SegmentScan implements AutoCloseable {
                 (long) position + buffer.readableBytes(),
                 wanted - buffer.readableBytes());
         if (read < 0) {
-          throw corrupt("end of file (expected: size " + until + ")");
+          throw corrupt("unexpected end of file (expected: size " + until + ")");
         }
       }
     } catch (IOException e) {

@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.log;
 
 /**
- * A batch within a slice, by its header.
+ * The header fields of a batch in a log slice.
  *
- * @param firstOffset inclusive; of a message before magic 2 only its last is known, and that is it
- * @param lastOffset inclusive
- * @param position where it begins within the slice, in bytes
- * @param sizeInBytes its size
- * @param isControl whether it ends a transaction
- * @param transactionOf the producer whose transaction it belongs to; -1 for none
+ * @param firstOffset the first offset; before magic 2 only the last offset is stored, so it is used
+ *     here too
+ * @param lastOffset the last offset, inclusive
+ * @param position the batch's byte position within the slice
+ * @param isControl whether the batch is a transaction marker
+ * @param txnProducerId the producer id of a transactional batch, otherwise -1
  */
 public record SlicedBatch(
     long firstOffset,

@@ -14,25 +14,24 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of entries of one size in ascending order: what the offset and the time index have in
- * common.
+ * Base class of the offset and time indexes: a file of fixed-size entries in ascending order.
  *
- * <p>The entries of a segment that is being written gather in memory, some 500 at most; when that
- * many are there, and at {@link #save}, they go to the file. A process that dies loses them, and
- * the recovery of the segment, which it needs anyway, makes them anew. So an idle partition has no
- * index file open, no memory mapped, and a busy one pays a write every few megabytes.
+ * <p>New entries are buffered in memory and written when 512 have accumulated or on {@link #save}.
+ * A crash loses the buffered entries, but recovery scans that segment anyway and rebuilds them. An
+ * idle partition therefore has no open index file or memory mapping, and a busy one does an index
+ * write every few megabytes.
  *
- * <p>Owner: the partition's lane, which alone appends, truncates and saves. Any thread that holds
- * the segment may look entries up: they are published by one volatile write, and never change once
- * they are visible, except by truncation, which concerns no offset that a reader is allowed to see.
+ * <p>Only the partition's lane appends, truncates and writes. Any thread that holds a reference to
+ * the segment may do lookups. Entries are published with one volatile write and then change only by
+ * truncation, which affects no offset that a reader may see.
  */
 abstract class SparseIndex {
-  /** How many entries are kept in memory before they go to the file. */
+  /** The number of entries buffered in memory before they are written. */
   private static final int CHUNK_ENTRIES = 512;
 
   private static final int FIRST_ENTRIES = 8;
 
-  /** How many entries a search reads at a time. */
+  /** The number of entries that a search reads from the file at a time. */
   private static final int BLOCK_ENTRIES = 512;
 
   private static final int LARGEST_ENTRY_BYTES = 16;
@@ -43,11 +42,11 @@ abstract class SparseIndex {
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(LARGEST_ENTRY_BYTES));
 
   /**
-   * What is visible.
+   * A snapshot of the visible entries.
    *
-   * @param inFile how many entries the file holds
-   * @param tail the entries after those, in the file's format
-   * @param inTail how many of them are valid
+   * @param inFile the number of entries in the file
+   * @param tail the buffered entries that follow them, in file format
+   * @param inTail the number of valid entries in {@code tail}
    */
   private record Entries(int inFile, byte[] tail, int inTail) {
     int count() {
@@ -64,11 +63,13 @@ abstract class SparseIndex {
   private volatile Entries entries = NONE;
   private volatile Path path;
 
-  /** Where the last search has ended; a guess that threads race on. */
+  /** The entry at which the last search ended. It is only a hint, so data races are harmless. */
   private int lastFound;
 
   /**
-   * @param onOpen told when the file has been opened
+   * Creates an empty index.
+   *
+   * @param onOpen called when the file is opened
    */
   SparseIndex(Path path, long baseOffset, int entryBytes, Runnable onOpen) {
     this.onOpen = onOpen;
@@ -78,9 +79,9 @@ abstract class SparseIndex {
   }
 
   /**
-   * Takes the entries that the file holds.
+   * Sets the entry count from the file's size.
    *
-   * @return false if there is no file or its size is not a multiple of an entry's
+   * @return false if the file is missing or its size is not a multiple of the entry size
    */
   final boolean load() {
     try {
@@ -97,22 +98,22 @@ abstract class SparseIndex {
     }
   }
 
-  /** Returns whether the file is gone although entries were written to it. */
+  /** Returns true if the file is missing although entries were written to it. */
   final boolean isFileMissing() {
     return entries.inFile > 0 && Files.notExists(path);
   }
 
-  /** How many entries there are. */
+  /** Returns the number of entries. */
   final int count() {
     return entries.count();
   }
 
-  /** The file, whether it exists yet or not. */
+  /** Returns the path of the file, which need not exist yet. */
   final Path path() {
     return path;
   }
 
-  /** Reads the entry of a number: a buffer of the thread's own, valid until its next call. */
+  /** Reads an entry into a thread-local buffer, which is valid until the thread's next call. */
   final ByteBuffer entry(int number) {
     return entry(entries, number);
   }
@@ -125,14 +126,14 @@ abstract class SparseIndex {
     return read(scratch, number);
   }
 
-  /** Fills a buffer with entries of the file, from a number on. */
+  /** Fills a buffer with entries from the file, starting at an entry index. */
   private ByteBuffer read(ByteBuffer into, int number) {
     long position = (long) number * entryBytes;
     try {
       FileChannel file = openExisting();
       while (into.hasRemaining()) {
         if (file.read(into, position + into.position()) < 0) {
-          throw new EOFException("end before entry " + number);
+          throw new EOFException("unexpected end of file before index entry " + number);
         }
       }
       return into.flip();
@@ -141,23 +142,23 @@ abstract class SparseIndex {
     }
   }
 
-  /** Compares an entry with what is looked for: at or before it, or after. */
+  /** Compares an index entry with the search target. */
   interface Match {
     boolean isAtOrBefore(ByteBuffer entry);
   }
 
-  /** The number of the last entry that is at or before what is looked for, or -1. */
+  /** Returns the index of the last entry at or before the target, or -1 if there is none. */
   final int floor(Match target) {
     Entries seen = entries;
-    // Most readers follow the end of the log: look at the entries in memory first, and touch the
-    // file only if they are all too late.
+    // Most readers follow the end of the log, so search the buffered entries first and read the
+    // file only if all are past the target.
     int inTail = floor(ByteBuffer.wrap(seen.tail), seen.inTail, target);
     return inTail >= 0 ? seen.inFile + inTail : floorInFile(seen.inFile, target);
   }
 
   /**
-   * Looks at a block of entries at a time, which costs no more than to read one; first where the
-   * last search has ended, since who reads a log from somewhere goes on from there.
+   * Binary-searches the file one block at a time, which costs no more than reading one entry.
+   * Starts where the last search ended, because readers move sequentially.
    */
   private int floorInFile(int count, Match target) {
     int found = -1;
@@ -173,7 +174,7 @@ abstract class SparseIndex {
       } else {
         found = from + inBlock;
         if (found < until - 1) {
-          break; // the one after it is too late
+          break; // the next entry is past the target
         }
         low = until;
       }
@@ -183,7 +184,10 @@ abstract class SparseIndex {
     return found;
   }
 
-  /** The same among the first entries of a buffer. */
+  /**
+   * Returns the index of the last entry at or before the target among the first {@code count}
+   * entries of a buffer.
+   */
   private int floor(ByteBuffer block, int count, Match target) {
     ByteBuffer scratch = SCRATCH.get().clear();
     int low = 0;
@@ -199,7 +203,7 @@ abstract class SparseIndex {
     return high;
   }
 
-  /** Makes room for one more entry and returns where it goes, then {@link #publish} it. */
+  /** Returns a buffer in which to write the next entry. Must be followed by {@link #publish}. */
   final ByteBuffer reserve() {
     Entries seen = entries;
     if (seen.inTail == CHUNK_ENTRIES) {
@@ -214,13 +218,13 @@ abstract class SparseIndex {
     return ByteBuffer.wrap(seen.tail, seen.inTail * entryBytes, entryBytes);
   }
 
-  /** Makes the entry that was put into {@link #reserve}'s buffer visible. */
+  /** Makes the entry written to the buffer from {@link #reserve} visible to readers. */
   final void publish() {
     Entries seen = entries;
     entries = new Entries(seen.inFile, seen.tail, seen.inTail + 1);
   }
 
-  /** Writes what is only in memory to the file, which then exists, and forgets it. */
+  /** Writes the buffered entries to the file, creating it if necessary. */
   final void save() {
     Entries seen = entries;
     try {
@@ -230,8 +234,8 @@ abstract class SparseIndex {
       while (bytes.hasRemaining()) {
         position += file.write(bytes, position);
       }
-      // A file that another process left behind may be longer: preallocated, or of a segment that
-      // has been cut.
+      // A file left by another process may be longer, because it was preallocated or its segment
+      // was truncated.
       if (file.size() > position) {
         file.truncate(position);
       }
@@ -241,15 +245,14 @@ abstract class SparseIndex {
     entries = new Entries(seen.count(), NONE.tail, 0);
   }
 
-  /** Drops the entries from a number on. */
+  /** Keeps only the first {@code count} entries. */
   final void truncateTo(int count) {
     Entries seen = entries;
     if (count >= seen.count()) {
       return;
     }
     if (count >= seen.inFile) {
-      // A copy, because readers may still be looking at the old array while new entries go into
-      // this one.
+      // Copy the array, because readers may still use the old one while new entries are added.
       entries = new Entries(seen.inFile, seen.tail.clone(), count - seen.inFile);
       return;
     }
@@ -261,30 +264,30 @@ abstract class SparseIndex {
     }
   }
 
-  /** Forces the file. What is only in memory must have been saved. */
+  /** Fsyncs the file. Buffered entries must have been written first. */
   final void force() {
     try {
       open(StandardOpenOption.READ).force(true);
     } catch (NoSuchFileException e) {
-      return; // renamed to be deleted since: it must not come back under its old name
+      return; // the file has since been renamed for deletion and must not be recreated
     } catch (IOException e) {
-      throw StorageException.broken("force", path, e);
+      throw StorageException.broken("fsync", path, e);
     }
   }
 
-  /** Drops all entries, and the file. No thread may be reading. */
+  /** Removes all entries and deletes the file. No thread may be reading. */
   void delete() {
     close();
     SegmentFiles.delete(path);
     entries = NONE;
   }
 
-  /** The file has been renamed. */
+  /** Updates the path after the file has been renamed. */
   final void renamed(Path to) {
     path = to;
   }
 
-  /** Closes the file; it is opened again when it is needed. No thread may be reading. */
+  /** Closes the file, which reopens on demand. No thread may be reading. */
   final void close() {
     FileChannel open = channel.getAndSet(null);
     if (open != null) {
@@ -296,16 +299,14 @@ abstract class SparseIndex {
     }
   }
 
-  /**
-   * Opens the file for a reader, who must not bring a file back that has been deleted meanwhile.
-   */
+  /** Opens the file for a reader, without recreating it if it has been deleted. */
   private FileChannel openExisting() throws IOException {
     Path tried = path;
     try {
       return open(StandardOpenOption.READ);
     } catch (NoSuchFileException e) {
       if (!tried.equals(path)) {
-        return openExisting(); // renamed meanwhile
+        return openExisting(); // the file was renamed concurrently
       }
       throw new SegmentGoneException(path);
     }
@@ -318,7 +319,7 @@ abstract class SparseIndex {
     }
     FileChannel mine =
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE, option);
-    // Two readers may get here at once: the one that comes second takes the first one's.
+    // If two readers race to open the file, the loser uses the winner's channel.
     FileChannel theirs = channel.compareAndExchange(null, mine);
     if (theirs == null) {
       onOpen.run();

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * From timestamps to offsets: the {@code .timeindex} file of a segment (KIP-33). An entry says that
- * every record with a larger timestamp lies after its offset.
+ * A segment's {@code .timeindex} file, which maps timestamps to offsets (KIP-33). Every record with
+ * a larger timestamp than an entry's comes after the entry's offset.
  *
  * <pre>
  * timestamp int64 (ms), relativeOffset int32 (to the base offset)
@@ -20,7 +20,7 @@ final class TimeIndex extends SparseIndex {
     super(path, baseOffset, ENTRY_BYTES, onOpen);
   }
 
-  /** Whether the first and the last entry are in order. */
+  /** Returns true if the first and last entries are plausible and in order. */
   boolean isSane() {
     int count = count();
     if (count == 0) {
@@ -33,7 +33,7 @@ final class TimeIndex extends SparseIndex {
     return last.getInt(8) >= 0 && lastTimestamp >= 0 && (count == 1 || first < lastTimestamp);
   }
 
-  /** Appends an entry unless its timestamp is no larger than the last one's. */
+  /** Appends an entry if its timestamp is larger than the last entry's. */
   void append(TimestampOffset entry) {
     if (entry.timestamp() <= lastTimestamp) {
       return;
@@ -43,31 +43,34 @@ final class TimeIndex extends SparseIndex {
     lastTimestamp = entry.timestamp();
   }
 
-  /** Whether only the one entry that closing the segment adds still has room. */
+  /**
+   * Returns true if the only free slot is the one reserved for the entry added when the segment is
+   * sealed.
+   */
   boolean isFull(int maxBytes) {
     return count() >= maxBytes / ENTRY_BYTES - 1;
   }
 
-  /** The last entry, or none. */
+  /** Returns the last entry, or {@code NONE} if the index is empty. */
   TimestampOffset last() {
     int count = count();
     return count == 0 ? TimestampOffset.NONE : at(count - 1);
   }
 
-  /** The last entry with at most this timestamp, or none. */
+  /** Returns the last entry at or below this timestamp, or {@code NONE}. */
   TimestampOffset lookup(long timestamp) {
     int found = floor(entry -> entry.getLong(0) <= timestamp);
     return found < 0 ? TimestampOffset.NONE : at(found);
   }
 
-  /** Drops the entries of offsets at or above this one. */
+  /** Removes the entries at or above an offset. */
   void truncateTo(long offset) {
     long relative = offset - baseOffset;
     truncateTo(floor(entry -> entry.getInt(8) < relative) + 1);
     lastTimestamp = last().timestamp();
   }
 
-  /** Drops all entries. */
+  /** Removes all entries. */
   void clear() {
     truncateTo(0);
     lastTimestamp = -1;

@@ -11,17 +11,17 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for timestamps in a segment: by its time index as far as that goes, and then in the batches
- * themselves, which are opened. On any thread that holds the segment.
+ * Searches a segment by timestamp, using the time index and then scanning the batches. The caller
+ * must hold a reference to the segment.
  */
 final class TimestampSearch {
   private TimestampSearch() {}
 
   /**
-   * Finds the first record from an offset on whose timestamp is at least the one given.
+   * Finds the first record at or above an offset whose timestamp is at or after the given one.
    *
-   * @param until the position where what may be seen ends
-   * @return its timestamp, offset and leader epoch, or null if there is none
+   * @param endPosition the end of the visible range
+   * @return the record's timestamp, offset and leader epoch, or null if there is none
    */
   static @Nullable FoundOffset find(Segment segment, long timestamp, long fromOffset, int until) {
     TimestampOffset before = segment.indexes().times().lookup(timestamp);
@@ -77,7 +77,10 @@ final class TimestampSearch {
     return null;
   }
 
-  /** The largest timestamp, by the index and a look at the batches behind its last entry. */
+  /**
+   * Returns the segment's largest timestamp, from the last time index entry and the batches after
+   * it.
+   */
   static TimestampOffset largest(Segment segment) {
     TimestampOffset largest = segment.indexes().times().last();
     BatchCursor cursor = segment.cursorFrom(Math.max(largest.offset(), segment.baseOffset()));

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Tells a tail that a crash has torn from damage in the middle of a log: is there any sound batch
- * behind it?
+ * Distinguishes a torn write at the end of a log from corruption in the middle, by searching for a
+ * valid batch after it.
  */
 final class TornTail {
   private static final int CHUNK_BYTES = 1 << 20;
@@ -16,12 +16,12 @@ final class TornTail {
   private TornTail() {}
 
   /**
-   * Looks for a batch of magic 2 at any byte after a position: one whose length fits, whose offset
-   * continues the log, and whose checksum is right.
+   * Searches every byte position after a corrupt batch for a batch of magic 2 with a plausible
+   * length and offset and a valid CRC.
    *
-   * @param from the position of the damaged batch
-   * @param offset the offset that the damaged batch should have had at least
-   * @return its position, or -1 if there is none
+   * @param from the position of the corrupt batch
+   * @param offset the lowest valid offset at that position
+   * @return the position of the valid batch, or -1 if there is none
    */
   static long findBatchAfter(Segment segment, int from, long offset) {
     int size = segment.sizeInBytes();
@@ -70,7 +70,7 @@ final class TornTail {
     chunk.limit(Math.min(CHUNK_BYTES, size - from));
     try {
       while (chunk.hasRemaining() && segment.channel().read(chunk, from + chunk.position()) >= 0) {
-        // Again, until the chunk is full.
+        // Keep reading until the chunk is full.
       }
     } catch (IOException e) {
       throw StorageException.failed("read at position " + from, segment.path(), e);

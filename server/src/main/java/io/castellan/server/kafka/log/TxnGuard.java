@@ -1,16 +1,19 @@
 package io.castellan.server.kafka.log;
 
 /**
- * Goes with a transactional batch on its way into a partition (KIP-890). If it would begin a
- * transaction there, the partition refuses it and keeps the guard; the sender asks the coordinator
- * whether the transaction is open and has the partition, and comes again with the same guard. A
- * marker that has come between makes the guard worthless: the batch is too late, and would open a
- * transaction that nobody ends.
+ * A token that accompanies a transactional batch through verification (KIP-890). If the batch would
+ * start a transaction on the partition, the partition rejects it and remembers the guard. The
+ * caller then verifies with the transaction coordinator that the partition is part of an open
+ * transaction, and retries with the same guard. A transaction marker appended in between
+ * invalidates the guard, because the late batch would start a hanging transaction.
  */
 public final class TxnGuard {
   private volatile boolean raised;
 
-  /** Whether the partition wants the coordinator asked before it takes the batch. */
+  /**
+   * Returns true if the partition requires verification with the transaction coordinator before it
+   * accepts the batch.
+   */
   public boolean isRaised() {
     return raised;
   }

@@ -8,18 +8,20 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches that would begin a transaction in a partition and wait for the coordinator's word, by
- * producer. Owned by the partition's lane.
+ * Tracks, per producer, the batches that would start a transaction on a partition and await
+ * verification by the transaction coordinator (KIP-890). Owned by the partition's lane.
  */
 final class TxnGuards {
   private static final class Waiting {
     final short epoch;
     final long sinceMs;
 
-    /** The first batch's: one that came after it must not be written before it. */
+    /**
+     * The lowest sequence number awaiting verification. No later batch may be appended before it.
+     */
     int lowestSequence;
 
-    /** As many as a producer may have in flight. */
+    /** One guard per in-flight batch of the producer. */
     final ArrayDeque<TxnGuard> guards = new ArrayDeque<>(ProducerState.KEPT_BATCHES);
 
     Waiting(short epoch, int sequence, long nowMs) {
@@ -35,19 +37,21 @@ final class TxnGuards {
       guards.add(guard);
       guard.raise();
       return new ProducerStates.Refusal(
-          ErrorCode.INVALID_TXN_STATE, "the coordinator is to be asked");
+          ErrorCode.INVALID_TXN_STATE,
+          "The transaction must be verified with the transaction coordinator");
     }
   }
 
   private final LongObjectMap<Waiting> waiting = new LongObjectHashMap<>(4);
 
-  /** Whether a batch may begin a transaction; null if it may. */
+  /** Checks whether a batch may start a transaction. Returns the rejection, or null if it may. */
   ProducerStates.@Nullable Refusal check(RecordBatch batch, TxnGuard guard, long nowMs) {
     Waiting known = waiting.get(batch.producerId());
     if (guard.isRaised()) {
       if (known == null || !known.guards.contains(guard)) {
         return new ProducerStates.Refusal(
-            ErrorCode.INVALID_TXN_STATE, "the batch's transaction has ended");
+            ErrorCode.INVALID_TXN_STATE,
+            "The transaction ended before this batch could be appended");
       }
       return batch.baseSequence() <= known.lowestSequence
           ? null
@@ -59,7 +63,7 @@ final class TxnGuards {
                   + batch.baseSequence()
                   + " (expected: <= "
                   + known.lowestSequence
-                  + ", which came first)");
+                  + ", the sequence number of an earlier batch that awaits verification)");
     }
     if (known != null && known.epoch > batch.producerEpoch()) {
       return new ProducerStates.Refusal(
@@ -70,7 +74,7 @@ final class TxnGuards {
               + batch.producerEpoch()
               + " (expected: >= "
               + known.epoch
-              + ", whose transaction waits)");
+              + ", the epoch of a transaction that awaits verification)");
     }
     if (known == null || known.epoch < batch.producerEpoch()) {
       known = new Waiting(batch.producerEpoch(), batch.baseSequence(), nowMs);
@@ -81,13 +85,12 @@ final class TxnGuards {
   }
 
   /**
-   * What becomes of a batch that comes too early by its sequence. A producer sends up to five
-   * batches before the first is answered; while those before this one are away with their guards,
-   * it is to follow them: each is asked for, and so comes again, in its turn.
+   * Sends an out-of-order batch through verification if earlier batches of its producer are still
+   * being verified, so that all are retried in order. A producer has up to five batches in flight.
    *
-   * <p>Else this would happen: batch 0 waits, and so does 1; 0 comes again and begins the
-   * transaction; 2 arrives and is refused; 1 comes again and is taken. The producer hears of 0 and
-   * 1 first, and then that 2, which is the next, was out of order: it gives up.
+   * <p>Without this, the following could happen: batches 0 and 1 await verification; 0 is retried
+   * and starts the transaction; 2 arrives and is rejected; 1 is retried and accepted. The producer
+   * then sees 0 and 1 succeed and 2 fail with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal.
    */
   ProducerStates.Refusal tooEarly(
       RecordBatch batch, @Nullable TxnGuard guard, ProducerStates.Refusal refusal) {
@@ -101,7 +104,7 @@ final class TxnGuards {
         : refusal;
   }
 
-  /** A batch is taken into a transaction. */
+  /** Removes the guard of a batch that has been accepted into a transaction. */
   void taken(long producerId, @Nullable TxnGuard guard) {
     if (guard != null && guard.isRaised()) {
       Waiting known = waiting.get(producerId);
@@ -115,11 +118,11 @@ final class TxnGuards {
   }
 
   /**
-   * A transaction of a producer has ended in the partition, and what waits to begin it came too
-   * late.
+   * Invalidates the producer's pending guards when a marker ends its transaction on this partition.
    *
-   * <p>A producer hears of the end before the partitions do. So its next transaction may wait here
-   * already: where markers raise the epoch, it has the marker's, and stays.
+   * <p>The producer learns that a transaction has ended before the partitions do, so its next
+   * transaction may already be awaiting verification. If markers bump the epoch, that transaction
+   * has the marker's epoch and is kept.
    */
   void onMarker(RecordBatch marker, AppendOrigin origin) {
     Waiting known = waiting.get(marker.producerId());
@@ -129,12 +132,15 @@ final class TxnGuards {
     }
   }
 
-  /** Whoever led the partition meanwhile may have ended any transaction. */
+  /**
+   * Invalidates all guards on becoming leader, because another leader may have ended any
+   * transaction.
+   */
   void clear() {
     waiting.clear();
   }
 
-  /** Forget those whose senders never came again. */
+  /** Removes pending verifications whose batches were never retried. */
   void expire(long nowMs, long expirationMs) {
     waiting.values().removeIf(each -> nowMs - each.sinceMs >= expirationMs);
   }

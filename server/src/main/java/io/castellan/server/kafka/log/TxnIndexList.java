@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which segments of a log have a {@code .txnindex}: the file {@code castellan.txnindexes}, one base
- * offset per line. Without it a lost index looks like a segment without aborted transactions, and
- * {@code read_committed} consumers would get their records.
+ * The {@code castellan.txnindexes} file, which lists the base offsets of the segments that have a
+ * {@code .txnindex}, one per line. Without it, a lost index would look like a segment without
+ * aborted transactions, and {@code read_committed} consumers would receive aborted records.
  *
- * <p>Only a hint, so it is never flushed: a stale entry costs one needless rebuild. A log that
- * never had an abort has no such file. Owned by the log's lane.
+ * <p>The list is only a hint and is never fsynced; a stale entry costs one unnecessary rebuild. A
+ * log without aborted transactions has no such file. Owned by the log's lane.
  */
 final class TxnIndexList {
   private static final Logger log = LoggerFactory.getLogger(TxnIndexList.class);
@@ -30,7 +30,7 @@ final class TxnIndexList {
     this.listed = listed;
   }
 
-  /** The list of a new log. */
+  /** Returns an empty list for a new log. */
   static TxnIndexList none(Path directory) {
     return new TxnIndexList(directory.resolve(FILE), Set.of());
   }
@@ -41,10 +41,7 @@ final class TxnIndexList {
     return new TxnIndexList(file, text == null ? Set.of() : Set.copyOf(text.lines().toList()));
   }
 
-  /**
-   * Returns whether a segment whose indexes are loaded should have aborted transactions, and has
-   * none.
-   */
+  /** Returns true if a segment is listed but its loaded transaction index is empty. */
   boolean isLost(Segment segment) {
     return segment.txnIndex().all().isEmpty()
         && listed.contains(Long.toString(segment.baseOffset()));

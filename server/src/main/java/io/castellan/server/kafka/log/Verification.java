@@ -3,13 +3,13 @@ package io.castellan.server.kafka.log;
 import io.castellan.server.storage.StorageException;
 
 /**
- * The checksums that a recovery from a {@link RecoveryMark} has skipped: those of the batches
- * between the recovery point and the mark. They were never flushed, so a volume that was detached
- * or restored from a snapshot may have lost them without a reboot.
+ * The CRC check of the batches between the recovery point and the {@link RecoveryMark}, which
+ * recovery skipped. They were never fsynced, so a volume that was detached or restored from a
+ * snapshot may have lost them without a reboot.
  *
- * <p>One background thread calls {@link #advance} until all are checked. A reader, on any thread,
- * that gets there first checks the batches it is about to return. So a damaged batch is never
- * served, and the start does not wait.
+ * <p>One background thread calls {@link #advance} until all are verified. A reader on any thread
+ * that gets there first verifies the batches that it is about to return. A corrupt batch is
+ * therefore never served, and startup does not wait for the check.
  */
 public final class Verification {
   private static final int STEP_BYTES = 16 << 20;
@@ -22,10 +22,12 @@ public final class Verification {
   private volatile boolean damaged;
 
   /**
+   * Creates a pending check.
+   *
    * @param fromOffset the recovery point
-   * @param untilOffset the offset of the mark
-   * @param from the position of a batch at or before the recovery point
-   * @param until the position of the mark
+   * @param endOffset the offset of the recovery mark
+   * @param verifiedPosition the position of a batch at or before the recovery point
+   * @param endPosition the position of the recovery mark
    */
   Verification(Segment segment, long fromOffset, long untilOffset, int from, int until) {
     this.segment = segment;
@@ -35,7 +37,7 @@ public final class Verification {
     this.until = until;
   }
 
-  /** The recovery point must not pass this offset while batches are unchecked. */
+  /** Returns the offset that the recovery point must not pass until the check is done. */
   long fromOffset() {
     return fromOffset;
   }
@@ -55,12 +57,12 @@ public final class Verification {
     return position < until && !isDone();
   }
 
-  /** The segment is about to be truncated. */
+  /** Limits the check to a position before the segment is truncated there. */
   void truncateTo(int position) {
     until = Math.min(until, position);
   }
 
-  /** Checks some more batches. May wait for the disk. */
+  /** Verifies the next chunk of batches. May block on disk. */
   public void advance() {
     if (!segment.retain()) {
       return; // the log is closed, or has dropped the segment
@@ -71,8 +73,8 @@ public final class Verification {
       int wanted = (int) Math.min(end, (long) start + STEP_BYTES);
       from = validUntil(BatchCursor.ofRecovery(), start, wanted);
     } catch (StorageException failed) {
-      if (until
-          == end) { // else a follower truncated the file during the read; the step is repeated
+      if (until == end) {
+        // otherwise the file was truncated during the read, and the next call retries
         throw failed;
       }
     } finally {
@@ -81,10 +83,10 @@ public final class Verification {
   }
 
   /**
-   * Returns how many of the bytes that a reader has found may be served.
+   * Returns how many bytes of a read are verified and may be served.
    *
-   * @param position of a batch
-   * @throws StorageException if that batch is damaged
+   * @param position the position of the read's first batch
+   * @throws StorageException if the first batch is corrupt
    */
   int validBytes(int position, int bytes) {
     int start = Math.max(position, from);
@@ -95,12 +97,15 @@ public final class Verification {
     }
     if (reached == position) {
       throw StorageException.corrupt(
-          segment.path(), position, "damaged batch, about to be removed");
+          segment.path(), position, "the batch is damaged and will be removed by a log repair");
     }
     return reached - position;
   }
 
-  /** Returns the end of the valid batches, which is before {@code wanted} only at a damaged one. */
+  /**
+   * Returns the end position of the valid batches, which is below {@code targetPosition} only if a
+   * batch is corrupt.
+   */
   private int validUntil(BatchCursor cursor, int start, int wanted) {
     cursor.over(segment.path(), segment.channel(), start, until);
     int reached =

@@ -12,58 +12,64 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of one segment the system is believed to have in its memory, so that it can be sent without
- * waiting for a disk. Any thread, but for {@link #onAppend}.
+ * Estimates which parts of a segment are in the page cache and can be sent without blocking on
+ * disk. Thread-safe, except for {@link #onAppend}.
  *
- * <p>What has just been written is there. Nothing asks the system about the rest, but it can be
- * tried: to send a piece to {@code /dev/null} costs next to nothing if the piece is there, and
- * brings it there if not. Where that was quick, and a byte some MiB further on too, all between is
- * believed to be there; where it was not, each piece is brought before it is sent. What a few
- * readers far apart have found is kept for each of them; more than those forget each other's
- * findings, which costs them a few more trials. Nothing is believed for long: a busy broker's
- * memory turns over in minutes, and the end of a quiet partition is as cold as its beginning.
+ * <p>Recently written data is assumed to be cached. Other ranges are probed by timing a transfer to
+ * {@code /dev/null}, which is almost free for cached data and loads uncached data. If the probe is
+ * fast for both the range and one byte a few MiB further on, everything in between is assumed to be
+ * cached. Otherwise each range is loaded before it is sent.
+ *
+ * <p>A few cached ranges are remembered, one per reader; additional readers evict each other's
+ * ranges, which only costs more probes. Estimates expire quickly, because a busy broker's page
+ * cache turns over in minutes and the tail of an idle partition goes cold too.
  */
 final class Warmth {
-  /** Brings bytes of the file into memory. */
+  /** Loads a byte range of the file into the page cache. */
   interface Trial {
-    /** Whether they seem to have been there already. */
+    /** Loads the range and returns true if it seems to have been cached already. */
     boolean wasThere(long position, int size) throws IOException;
   }
 
-  /** Positions that were found in memory at a time; {@code until} is the one after the last. */
+  /**
+   * A range of positions that was found to be cached at a given time; {@code until} is exclusive.
+   */
   private record Finding(int from, long until, long atNanos) {}
 
-  /** Where an append began: no record before the position has this offset, or a higher one. */
+  /** The start of an append. All records before the position have lower offsets. */
   private record Mark(int position, long offset) {}
 
   /**
-   * The latest appends, in two generations, so that there is no moment at which all are forgotten.
+   * The recent appends, kept as two generations so that they never all expire at once.
    *
-   * @param older where the generation before began, if that is recent enough to count
-   * @param newer where the present one began
-   * @param atNanos and when
+   * @param older the start of the previous generation, if it is still recent
+   * @param newer the start of the current generation
+   * @param atNanos the time at which the current generation started
    */
   private record Appends(Mark older, Mark newer, long atNanos) {}
 
-  /** Instead of a position. */
+  /** Denotes an unknown position. */
   static final int UNKNOWN = -1;
 
-  /** For how long a finding holds. */
+  /** How long an estimate stays valid. */
   static final long BELIEVED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** How far beyond what was found in memory the rest is believed to be there. */
+  /** How far beyond a cached range the file is probed and then assumed to be cached. */
   private static final int BELIEVED_BYTES = 4 << 20;
 
-  /** How much of what was written last no system has forgotten yet. */
+  /** How many of the most recently written bytes are assumed to be cached. */
   private static final int JUST_WRITTEN_BYTES = 2 << 20;
 
-  /** A MiB takes some 20 µs from memory, and at least ten times as long from any disk. */
+  /**
+   * The probe time per MiB that counts as cached: well above a page cache read, and below any disk
+   * read.
+   */
   private static final long QUICK_NANOS_A_MIB = TimeUnit.MICROSECONDS.toNanos(200);
 
-  /** What is allowed for the call itself: less than a disk takes for a single page. */
+  /** The allowance for system call overhead, which is less than one page read from disk. */
   private static final long QUICK_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
-  /** How many readers that are far apart have each a finding of their own. */
+  /** The number of readers at distant positions that can each have a cached range. */
   private static final int MOST_FINDINGS = 8;
 
   private static final Finding[] NOTHING = {};
@@ -73,14 +79,14 @@ final class Warmth {
   private final LongSupplier nanoTime;
 
   /**
-   * The newest first. Never changed but as a whole; if two readers do that at once, one of them has
-   * to try again.
+   * The cached ranges, newest first. The array is copy-on-write; a lost update only costs another
+   * probe.
    */
   private volatile Finding[] findings = NOTHING;
 
   private volatile @Nullable Appends appends;
 
-  /** The position that was last tried ahead of a reader, and was not there. */
+  /** The last lookahead position that was probed and found uncached. */
   private volatile long lastMissing = -1;
 
   Warmth(LongSupplier nanoTime) {
@@ -91,23 +97,27 @@ final class Warmth {
     try {
       return FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE);
     } catch (IOException e) {
-      return null; // a system without it: then readers wait for its disks
+      return null; // without /dev/null nothing is probed, and reads may block on disk
     }
   }
 
-  /** The file is written from a position and an offset on. On the segment's owner. */
+  /** Records an append at a position and offset. Runs on the segment's lane. */
   void onAppend(int position, long offset) {
     Appends last = appends;
     long now = nanoTime.getAsLong();
     if (last == null || position < last.newer.position || now - last.atNanos >= BELIEVED_NANOS) {
-      Mark only = new Mark(position, offset); // the first, after a cut, or after a pause
+      // the first append, or the first after a truncation or a pause
+      Mark only = new Mark(position, offset);
       appends = new Appends(only, only, now);
     } else if (now - last.atNanos >= BELIEVED_NANOS / 2) {
       appends = new Appends(last.newer, new Mark(position, offset), now);
     }
   }
 
-  /** Where the latest appends begin, if an offset is of them; else {@link #UNKNOWN}. */
+  /**
+   * Returns the start position of the recent appends if they contain the offset, otherwise {@link
+   * #UNKNOWN}.
+   */
   int startOfAppendsWith(long offset) {
     Appends last = appends;
     return last != null && offset >= last.older.offset && holds(last.atNanos)
@@ -115,7 +125,7 @@ final class Warmth {
         : UNKNOWN;
   }
 
-  /** Whether all from a position to the file's end has just been written. */
+  /** Returns true if everything from a position to the end of the file was written recently. */
   boolean isJustWritten(int position, int fileBytes) {
     Appends last = appends;
     return last != null
@@ -123,7 +133,7 @@ final class Warmth {
         && holds(last.atNanos);
   }
 
-  /** Whether a piece of the file is believed to be in memory. */
+  /** Returns true if a byte range is probably in the page cache. */
   boolean has(int position, int size, int fileBytes) {
     if (isJustWritten(position, fileBytes)) {
       return true;
@@ -136,7 +146,10 @@ final class Warmth {
     return NOWHERE == null;
   }
 
-  /** Whether somebody is reading it from memory; then its index is believed to be there too. */
+  /**
+   * Returns true if the segment was recently read from the page cache, so that its index is
+   * probably cached too.
+   */
   boolean isBeingRead() {
     Finding[] all = findings;
     return all.length > 0 && holds(all[0].atNanos);
@@ -147,9 +160,9 @@ final class Warmth {
   }
 
   /**
-   * Brings a piece of the file into memory; may wait for the disk.
+   * Loads a byte range into the page cache. May block on disk.
    *
-   * @return whether its reader goes through memory; false if it goes through the disk
+   * @return true if the reader is reading cached data, false if it is reading from disk
    */
   boolean bring(Path path, FileChannel file, int position, int size, int fileBytes) {
     FileChannel nowhere = NOWHERE;
@@ -164,7 +177,9 @@ final class Warmth {
     }
   }
 
-  /** Brings a piece that nobody has asked for yet, and draws no conclusion; may wait as long. */
+  /**
+   * Prefetches a byte range into the page cache without updating the estimate. May block on disk.
+   */
   static void readAhead(FileChannel file, int position, int size) throws IOException {
     FileChannel nowhere = NOWHERE;
     if (nowhere != null) {
@@ -183,8 +198,9 @@ final class Warmth {
   }
 
   /**
-   * The system reads ahead of whoever goes through a file, so that each piece is there and what
-   * follows is not: only the far end tells. Where that is missing it costs a seek, so once will do.
+   * Returns true if the lookahead position is cached. Kernel readahead makes each next range look
+   * cached to a sequential reader, so only a distant byte is informative. A miss costs a seek and
+   * is therefore remembered.
    */
   private boolean goesOn(long end, long far, Trial trial) throws IOException {
     long missing = lastMissing;
@@ -198,7 +214,7 @@ final class Warmth {
     return false;
   }
 
-  /** Takes a finding in place of one that it goes on from, or else of the oldest. */
+  /** Adds a cached range, replacing the range that it continues or else the oldest one. */
   private void believe(Finding newest) {
     List<Finding> kept = new ArrayList<>(List.of(newest));
     boolean replaced = false;
@@ -218,7 +234,7 @@ final class Warmth {
     for (long done = 0; done < size; ) {
       long step = file.transferTo(position + done, size - done, nowhere);
       if (step <= 0) {
-        break; // cut meanwhile: whoever sends it will see
+        break; // the file was truncated; the sender will detect that
       }
       done += step;
     }

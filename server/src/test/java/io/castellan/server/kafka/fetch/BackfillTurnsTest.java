@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How much of an event loop's time backfills get, and in what order. */
+/** Tests the share of event loop time that backfills get, and their order. */
 class BackfillTurnsTest {
   private static final long PART_NANOS = 30_000;
   private static final long SECOND_NANOS = 1_000_000_000;
@@ -27,12 +27,12 @@ class BackfillTurnsTest {
   private long delayNanos;
 
   private void after(long nanos, Runnable task) {
-    assertNull(turn, "one timer at a time");
+    assertNull(turn, "only one task may be scheduled at a time");
     turn = task;
     delayNanos = nanos;
   }
 
-  /** The loop comes to the turn, so much later than it was asked to. */
+  /** Runs the scheduled task {@code lateNanos} after it was due. */
   private void comeToTurn(long lateNanos) {
     Runnable due = requireNonNull(turn);
     turn = null;
@@ -40,7 +40,7 @@ class BackfillTurnsTest {
     due.run();
   }
 
-  /** A backfill that always has another part. */
+  /** Starts a backfill that never runs out of chunks. */
   private void backfill(String name) {
     turns.execute(
         () -> {
@@ -51,7 +51,7 @@ class BackfillTurnsTest {
   }
 
   @Test
-  void areTakenOnlyWhileSomebodyKeepsUp() {
+  void throttlesOnlyWhileTailReaderIsActive() {
     assertFalse(turns.areTaken());
     turns.onKeptUp();
     assertTrue(turns.areTaken());
@@ -60,7 +60,7 @@ class BackfillTurnsTest {
   }
 
   @Test
-  void areNeverTakenWhereBackfillsMayHaveAllTheTime() {
+  void neverThrottlesWhenShareIs100Percent() {
     BackfillTurns unlimited = new BackfillTurns(this::after, clock, 100);
     unlimited.onKeptUp();
     assertFalse(unlimited.areTaken());
@@ -68,7 +68,7 @@ class BackfillTurnsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 50_000, 1_000_000})
-  void allTogetherGetTheirShareHoweverLateTheLoopComes(long lateNanos) {
+  void backfillsGetConfiguredShareEvenIfEventLoopRunsLate(long lateNanos) {
     backfill("a");
     backfill("b");
     while (clock.nanoTime() < SECOND_NANOS) {
@@ -79,7 +79,7 @@ class BackfillTurnsTest {
   }
 
   @Test
-  void nothingIsSavedUpWhileNobodyWaits() {
+  void creditDoesNotAccumulateWhileIdle() {
     clock.advanceNanos(SECOND_NANOS);
     backfill("a");
     comeToTurn(0);
@@ -87,7 +87,7 @@ class BackfillTurnsTest {
   }
 
   @Test
-  void aLoopThatWasHeldUpNeitherMakesUpForItNorPaysForIt() {
+  void eventLoopPauseCausesOnlyBoundedCreditOrDebt() {
     turns.execute(() -> clock.advanceNanos(SECOND_NANOS));
     backfill("a");
     comeToTurn(0);
@@ -97,7 +97,7 @@ class BackfillTurnsTest {
   }
 
   @Test
-  void aPartThatFailsHoldsUpNoOther() {
+  void failedChunkDoesNotBlockOtherBackfills() {
     turns.execute(
         () -> {
           throw new IllegalStateException("test");

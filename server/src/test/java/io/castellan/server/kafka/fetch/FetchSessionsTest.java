@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** KIP-227: what a client need not say again, and what it is not told again. */
+/**
+ * Tests incremental fetch sessions (KIP-227): which partitions requests and responses may omit, and
+ * session eviction.
+ */
 class FetchSessionsTest {
   private static final long MOST_REST_MS = 3000;
 
@@ -37,7 +40,7 @@ class FetchSessionsTest {
   private final FetchSessions sessions = new FetchSessions(2, clock, MOST_REST_MS);
 
   @Test
-  void onlyNewsIsToldAndItsPartitionGoesLast() {
+  void includesOnlyChangedPartitionsAndRotatesThoseWithRecords() {
     int id = full(3).sessionId();
     assertTrue(id > 0);
     FetchScope scope = open(id, 1, List.of());
@@ -53,14 +56,17 @@ class FetchSessionsTest {
     assertEquals("{0, 2}", second.finish(answers).included().toString());
 
     FetchScope third = open(id, 3, List.of());
-    assertEquals(List.of(1, 2, 0), partitions(third), "whoever got records waits for its turn");
+    assertEquals(
+        List.of(1, 2, 0),
+        partitions(third),
+        "a partition that returned records moves to the end of the read order");
     List<Fetch.Response.PartitionData> same = answers(third, 7, 0);
     same.set(1, answer(2, ErrorCode.NONE, 8, 0, 0));
     assertTrue(third.finish(same).included().isEmpty());
   }
 
   @Test
-  void errorsAreToldEachTimeAndTheirEndToo() {
+  void includesPartitionWhileItHasErrorAndOnceAfterRecovery() {
     int id = full(1).sessionId();
     for (int epoch = 1; epoch < 3; epoch++) {
       FetchScope scope = open(id, epoch, List.of());
@@ -75,7 +81,7 @@ class FetchSessionsTest {
   }
 
   @Test
-  void partitionsAreAddedChangedAndForgotten() {
+  void incrementalFetchAddsUpdatesAndRemovesPartitions() {
     int id = full(2).sessionId();
     Fetch.Request change =
         request(
@@ -93,11 +99,11 @@ class FetchSessionsTest {
             List.of(),
             List.of(new Fetch.Request.ForgottenTopic("t", Uuid.ZERO, List.of(1, 5))));
     assertEquals(List.of(), partitions(sessions.open(all, false)));
-    assertEquals(0, sessions.count(), "a session without partitions ends");
+    assertEquals(0, sessions.count(), "a session with no partitions is closed");
   }
 
   @Test
-  void wrongEpochsAndIdsAreRefused() {
+  void rejectsWrongSessionEpochOrId() {
     int id = full(1).sessionId();
     assertEquals(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, open(id + 1, 1, List.of()).error());
     assertEquals(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, open(0, 1, List.of()).error());
@@ -112,7 +118,7 @@ class FetchSessionsTest {
   }
 
   @Test
-  void partitionsThatRestAreLeftOutUntilThereIsNewsOfThem() {
+  void skipsParkedPartitionsUntilWoken() {
     int id = full(4).sessionId();
     FetchScope scope = open(id, 1, List.of());
     List<FetchTarget> all = scope.targets();
@@ -129,15 +135,18 @@ class FetchSessionsTest {
     assertTrue(named.rest(all));
     named.refresh();
     assertEquals(List.of(), partitions(named));
-    assertFalse(named.isEmpty(), "there may be news of them yet");
+    assertFalse(named.isEmpty(), "parked partitions can still be woken");
 
     nowMs += MOST_REST_MS;
-    assertEquals(4, open(id, 4, List.of()).targets().size(), "now and then all are looked at");
-    assertFalse(named.rest(all), "the session has gone on");
+    assertEquals(
+        4,
+        open(id, 4, List.of()).targets().size(),
+        "all partitions are woken after the park timeout");
+    assertFalse(named.rest(all), "a newer request has taken over the session");
   }
 
   @Test
-  void aFetchThatWaitsIsCalledForRecordsAlone() {
+  void notifiesDelayedFetchOnlyForNewRecords() {
     int id = full(2).sessionId();
     FetchScope scope = open(id, 1, List.of());
     List<FetchTarget> all = scope.targets();
@@ -152,14 +161,14 @@ class FetchSessionsTest {
     assertEquals(List.of(0, 1), partitions(scope));
 
     scope.rest(all);
-    all.get(0).wake(true); // before anybody listens
+    all.get(0).wake(true); // woken before a listener is registered
     scope.listen(calls::incrementAndGet);
     assertEquals(2, calls.get());
   }
 
-  /** Else a follower that has given a partition up would pass for one that has all of it. */
+  /** Otherwise a follower that stopped fetching the partition would still count as caught up. */
   @Test
-  void aForgottenPartitionIsNotFetchedAnyMore() {
+  void forgottenPartitionStopsUpdatingLastFetchTime() {
     int id = full(2).sessionId();
     List<FetchTarget> all = open(id, 1, List.of()).targets();
     nowMs += 10;
@@ -178,13 +187,13 @@ class FetchSessionsTest {
   }
 
   @Test
-  void epochsBeginAgainAfterTheLargest() {
+  void sessionEpochWrapsAroundToOne() {
     assertEquals(1, FetchSession.after(Integer.MAX_VALUE));
     assertEquals(8, FetchSession.after(7));
   }
 
   @Test
-  void aFullRequestEndsTheSessionThatItNames() {
+  void fullFetchClosesExistingSession() {
     int id = full(1).sessionId();
     FetchScope closing = sessions.open(request(id, -1, topics(1), List.of()), false);
     assertEquals(0, closing.finish(answers(closing, 7, 0)).sessionId());
@@ -196,7 +205,7 @@ class FetchSessionsTest {
   }
 
   @Test
-  void namesThatNoTopicCanHaveAreNotKept() {
+  void doesNotCacheOversizedTopicNames() {
     List<Fetch.Request.Topic> endless =
         List.of(new Fetch.Request.Topic("t".repeat(250), Uuid.ZERO, List.of(wanted(0, 0))));
     FetchScope first = sessions.open(request(0, 0, endless, List.of()), false);
@@ -207,26 +216,26 @@ class FetchSessionsTest {
   }
 
   @Test
-  void slotsGoToTheOldAndSmallFirst() {
+  void evictsIdleAndSmallSessionsFirst() {
     int small = full(1).sessionId();
     int large = full(5).sessionId();
-    assertEquals(0, full(9).sessionId(), "both are too young to go");
+    assertEquals(0, full(9).sessionId(), "both sessions are too new to evict");
     nowMs += FetchSessions.EVICTABLE_MS + 1;
     assertEquals(ErrorCode.NONE, open(small, 1, List.of()).error());
     assertEquals(ErrorCode.NONE, open(large, 1, List.of()).error());
-    assertEquals(0, full(0).sessionId(), "nothing to fetch is worth nothing");
+    assertEquals(0, full(0).sessionId(), "a fetch with no partitions gets no session");
     int newcomer = full(3).sessionId();
     assertNotEquals(0, newcomer);
     assertEquals(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, open(small, 2, List.of()).error());
     assertEquals(ErrorCode.NONE, open(large, 2, List.of()).error());
     nowMs += FetchSessions.EVICTABLE_MS + 1;
     assertEquals(ErrorCode.NONE, open(large, 3, List.of()).error());
-    assertNotEquals(0, full(1).sessionId(), "a session that nobody used gives way to any");
+    assertNotEquals(0, full(1).sessionId(), "any new session evicts an idle session");
     assertEquals(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, open(newcomer, 1, List.of()).error());
   }
 
   @Test
-  void followersTakeTheSlotsOfConsumers() {
+  void followerSessionEvictsConsumerSession() {
     full(5);
     full(5);
     Fetch.Request follower =

@@ -1,4 +1,4 @@
-/** Tests of fetch sessions and of conversion for old consumers. */
+/** Tests of fetch sessions and backfill scheduling. */
 @NullMarked
 package io.castellan.server.kafka.fetch;
 

@@ -32,7 +32,7 @@ class ReplicationThrottleTest {
           clock);
 
   @Test
-  void letsThroughWhatTheRateAllows() {
+  void limitsThroughputToConfiguredRate() {
     long sent = 0;
     for (int ms = 0; ms < 100_000; ms += 10) {
       if (!throttle.holdsBack(SLOW)) {
@@ -41,11 +41,11 @@ class ReplicationThrottleTest {
       }
       clock.advanceMs(10);
     }
-    assertTrue(sent >= 95_000 && sent <= 111_000, "sent in 100 s: " + sent);
+    assertTrue(sent >= 95_000 && sent <= 111_000, "bytes sent in 100 s: " + sent);
   }
 
   @Test
-  void concernsNobodyElse() {
+  void ignoresPartitionsThatAreNotThrottled() {
     throttle.onBytes(FREE, 1_000_000);
     assertFalse(throttle.holdsBack(SLOW));
     throttle.onBytes(SLOW, 1_000_000);

@@ -18,7 +18,7 @@ class SentSessionTest {
   private List<TopicPartition> asked = List.of();
 
   @Test
-  void namesOnlyWhatHasChangedSinceTheLastRequest() {
+  void incrementalRequestListsOnlyChangedPartitions() {
     SentSession.Part first = next(List.of(wanted("a", 0, 10), wanted("b", 0, 5)), true);
     assertEquals("0/0 a@10 b@5 gone:[]", text(first));
     assertTrue(session.onAnswer(ErrorCode.NONE, 77));
@@ -33,7 +33,7 @@ class SentSessionTest {
   }
 
   @Test
-  void beginsAnewWhereTheLeaderKnowsNoSession() {
+  void sendsFullFetchAfterSessionIsLost() {
     next(List.of(wanted("a", 0, 10)), true);
     assertTrue(session.onAnswer(ErrorCode.NONE, 0));
     assertEquals("0/0 a@10 gone:[]", text(next(List.of(wanted("a", 0, 10)), true)));
@@ -48,7 +48,7 @@ class SentSessionTest {
   }
 
   @Test
-  void doesNotHaveATopicForgottenThatWasMadeAnewUnderItsName() {
+  void doesNotForgetRecreatedTopicWhenFetchingByName() {
     next(List.of(wanted("a", 0, 1)), false);
     assertTrue(session.onAnswer(ErrorCode.NONE, 5));
     SentSession.Wanted another =
@@ -57,7 +57,7 @@ class SentSessionTest {
   }
 
   @Test
-  void namesTopicsByNameWhenOneHasNoId() {
+  void usesTopicNamesWhenAnyTopicHasNoId() {
     assertTrue(next(List.of(wanted("a", 0, 1)), true).byId());
     assertTrue(session.onAnswer(ErrorCode.NONE, 5));
     SentSession.Wanted old =
@@ -67,7 +67,7 @@ class SentSessionTest {
     assertEquals("5/0 a@1 old@1 gone:[]", text(mixed));
   }
 
-  /** What is asked for that wants these and no others. */
+  /** Builds the next request after setting the session to exactly these partitions. */
   private SentSession.Part next(List<SentSession.Wanted> all, boolean byIdKnown) {
     for (TopicPartition before : asked) {
       if (all.stream().noneMatch(one -> one.topicPartition().equals(before))) {

@@ -14,7 +14,7 @@ class AbortedTxnIndexTest {
   @TempDir Path root;
 
   @Test
-  void anAbortCostsNoMoreForThoseBeforeIt() {
+  void appendAllocationDoesNotGrowWithIndexSize() {
     AbortedTxnIndex index = new AbortedTxnIndex(root.resolve("txnindex"));
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
@@ -22,11 +22,11 @@ class AbortedTxnIndexTest {
       assertEquals(i == 0, index.append(at(i)));
     }
     long bytesEach = (threads.getCurrentThreadAllocatedBytes() - before) / 5000;
-    assertTrue(bytesEach < 5000, "allocated for each: " + bytesEach);
+    assertTrue(bytesEach < 5000, "bytes allocated per append: " + bytesEach);
   }
 
   @Test
-  void whatAReaderHasNeverChanges() {
+  void returnedListIsUnaffectedByLaterChanges() {
     AbortedTxnIndex index = new AbortedTxnIndex(root.resolve("txnindex"));
     index.append(at(1));
     index.append(at(2));

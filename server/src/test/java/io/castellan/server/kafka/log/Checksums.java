@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.netty.buffer.ByteBuf;
 import java.util.zip.CRC32;
 
-/** Repairs the checksums of mutated record batches, so that a fuzzer gets past them. */
+/** Recomputes the CRCs of mutated record batches, so that fuzzed input gets past the CRC check. */
 final class Checksums {
   private static final int LENGTH_OFFSET = 8;
   private static final int LEGACY_CRC_OFFSET = 12;
@@ -12,9 +12,10 @@ final class Checksums {
   private Checksums() {}
 
   /**
-   * Repairs every entry up to the first one whose length is impossible.
+   * Fixes the CRC of every entry up to the first one with an impossible length.
    *
-   * @param fitLast whether such an entry is given the length of the remaining bytes instead
+   * @param fixLastLength whether to also fix that entry, by setting its length to the remaining
+   *     bytes
    */
   static void repair(ByteBuf entries, boolean fitLast) {
     int at = entries.readerIndex();

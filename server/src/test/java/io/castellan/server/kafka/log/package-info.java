@@ -1,4 +1,4 @@
-/** The log on disk: its promises, and what becomes of them when files are damaged. */
+/** Tests of the on-disk log, its durability guarantees and its handling of corrupt files. */
 @NullMarked
 package io.castellan.server.kafka.log;
 
