@@ -12,19 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in one line when clients are told an address that they cannot reach, the usual first failure
- * with a new broker: they find it, ask where to go, and are never seen again. Any thread.
+ * Logs a warning when clients are given an advertised address that they cannot reach. This is the
+ * most common problem with a new broker: clients bootstrap, fetch metadata and never reconnect.
+ * Thread-safe.
  *
- * <p>What is certain is said at once: a name that nobody here knows, and {@code localhost} told to
- * another machine. What is likely is said after a while: a machine whose connections all came by
- * another address than the advertised one, and that has asked for metadata again and again and for
- * nothing else.
+ * <p>Two cases are reported immediately: an advertised host that does not resolve, and a loopback
+ * address advertised to a remote client. A third is a heuristic: a client host that never connects
+ * through the advertised address and repeatedly sends only Metadata requests.
  */
 public final class AdvertisedWatch {
-  /** So often a client asks for metadata that has nothing else to ask, when all is well. */
+  /**
+   * Number of Metadata requests without any other request after which a client host is reported.
+   */
   private static final int ASKED_IN_VAIN = 3;
 
-  /** How many machines are remembered. */
+  /** Maximum number of client hosts tracked. */
   private static final int MAX_PEERS = 10_000;
 
   private static final Logger log = LoggerFactory.getLogger(AdvertisedWatch.class);
@@ -35,13 +37,13 @@ public final class AdvertisedWatch {
   private final Map<InetAddress, Integer> asked = new ConcurrentHashMap<>();
   private final Set<InetAddress> settled = ConcurrentHashMap.newKeySet();
 
-  /** Nothing is watched until it is known what clients are told. */
+  /** Creates a checker that is inactive until {@link #onAdvertised} is called. */
   public AdvertisedWatch() {}
 
   /**
-   * What clients of a listener are told. May wait for a name server.
+   * Records the advertised address of a listener. May block on DNS.
    *
-   * @param host a name or an address
+   * @param host a host name or an IP address
    */
   public void onAdvertised(String listener, String host, int port) {
     try {
@@ -49,8 +51,8 @@ public final class AdvertisedWatch {
       toldByListener.put(listener, new Told(host + ":" + port, port, hosts));
     } catch (UnknownHostException e) {
       log.warn(
-          "advertised.listeners: {}://{}:{} names a host that is not known here (expected: one that"
-              + " clients can reach)",
+          "Cannot resolve the host of advertised listener {}://{}:{}. Set advertised.listeners to"
+              + " an address that clients can reach",
           listener,
           host,
           port);
@@ -58,9 +60,9 @@ public final class AdvertisedWatch {
   }
 
   /**
-   * A client has asked where the brokers are.
+   * Checks a client that sent a Metadata request.
    *
-   * @param local the address that it has reached us by
+   * @param local the broker address that the client connected to
    */
   void onMetadata(String listener, InetSocketAddress peer, InetSocketAddress local) {
     Told told = toldByListener.get(listener);
@@ -69,17 +71,31 @@ public final class AdvertisedWatch {
       return;
     }
     if (told.port == local.getPort() && told.hosts.contains(local.getAddress())) {
-      settle(from); // it came by the very address that it is told
+      settle(from); // The client connected through the advertised address.
     } else if (isLoopback(told) && !isOurs(from, local)) {
       settle(from);
-      warn(told, listener, from, local, "which is the client's own machine there");
+      warn(
+          told,
+          listener,
+          from,
+          local,
+          "which is a loopback address. Set advertised.listeners to an address that remote clients"
+              + " can reach");
     } else if (asked.merge(from, 1, Integer::sum) >= ASKED_IN_VAIN) {
       settle(from);
-      warn(told, listener, from, local, "and has not come back by it: perhaps it cannot reach it");
+      warn(
+          told,
+          listener,
+          from,
+          local,
+          "and has not connected to it. Check that the client can reach that address");
     }
   }
 
-  /** A client has asked for something else: it has found its broker. */
+  /**
+   * Stops tracking a client that sent a request other than Metadata, because it has reached its
+   * broker.
+   */
   void onServed(InetSocketAddress peer) {
     if (!toldByListener.isEmpty() && settled.size() < MAX_PEERS) {
       settle(peer.getAddress());
@@ -95,7 +111,7 @@ public final class AdvertisedWatch {
     return told.hosts.stream().allMatch(InetAddress::isLoopbackAddress);
   }
 
-  /** Whether a peer is this very machine. */
+  /** Returns whether the client runs on the broker's host. */
   private static boolean isOurs(InetAddress peer, InetSocketAddress local) {
     return peer.isLoopbackAddress() || peer.equals(local.getAddress());
   }
@@ -103,7 +119,8 @@ public final class AdvertisedWatch {
   private static void warn(
       Told told, String listener, InetAddress peer, InetSocketAddress local, String why) {
     log.warn(
-        "client at {} came by {}:{}, is told {} (advertised.listeners of {}), {}",
+        "Client {} connected through {}:{} but was given {} (advertised.listeners, listener {}),"
+            + " {}",
         peer.getHostAddress(),
         local.getAddress().getHostAddress(),
         local.getPort(),
@@ -112,7 +129,7 @@ public final class AdvertisedWatch {
         why);
   }
 
-  /** What is told, by listener. */
+  /** Returns the advertised address of each listener. */
   Map<String, String> told() {
     Map<String, String> told = new HashMap<>();
     toldByListener.forEach((listener, each) -> told.put(listener, each.address));

@@ -1,36 +1,36 @@
 package io.castellan.server.kafka;
 
 /**
- * The one answer to one request. Exactly one of its methods is called, once, on any thread; a later
- * call is ignored, and releases what the response holds.
+ * Completes one Kafka request. Call exactly one method, once, from any thread. Later calls are
+ * ignored and release the buffers of their response.
  *
- * <p>Completing the answer releases the request's frame.
+ * <p>Completing the request releases its frame.
  *
  * @param <R> the response record
  */
 public interface Answer<R extends Record> {
 
-  /** Answer; buffers and file regions in the response become the connection's. */
+  /** Sends the response. The connection takes ownership of its buffers and file regions. */
   void send(R response);
 
-  /** Answer, and close the connection once the answer is written. */
+  /** Sends the response and closes the connection once it is written. */
   void sendAndClose(R response);
 
-  /** There is no answer to this request: a produce request with acks=0. */
+  /** Completes the request without a response, as for a Produce request with acks=0. */
   void none();
 
   /**
-   * Close the connection instead of answering, after the answers before this one.
+   * Closes the connection without a response, after earlier responses have been sent.
    *
-   * @param why for the log line
+   * @param reason the reason to log
    */
   void close(String why);
 
   /**
-   * Rejects a request that exceeds one of the {@link RequestLimits}: with an error where the
-   * response has one for the whole request, else by closing the connection.
+   * Rejects a request that exceeds one of the {@link RequestLimits}. Sends an error if the response
+   * has a top-level error code, and otherwise closes the connection.
    *
-   * @param why names the limit and a remedy
+   * @param reason names the limit and a remedy
    */
   default void reject(String why) {
     close(why);

@@ -6,9 +6,9 @@ import io.castellan.server.metrics.SummaryReading;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long requests of one API took, in microseconds: from when they were read until their answer
- * was ready, waiting for data or replicas included. Those of followers, which wait for news by
- * profession, are told apart. Any thread.
+ * Request latencies of one API in microseconds, from reading a request until its response is ready,
+ * including waits for data or replicas. Follower fetches are tracked separately because they
+ * long-poll. Thread-safe.
  */
 public final class AnswerTimes {
   private final SharedSummary clients = new SharedSummary();
@@ -16,7 +16,7 @@ public final class AnswerTimes {
 
   AnswerTimes() {}
 
-  /** Where a request's time belongs. */
+  /** Returns the summary that records this request's latency. */
   SharedSummary of(Record request) {
     return request instanceof Fetch.Request fetch
             && (fetch.replicaId() >= 0 || fetch.replicaState().replicaId() >= 0)
@@ -28,12 +28,12 @@ public final class AnswerTimes {
     return TimeUnit.NANOSECONDS.toMicros(nanos);
   }
 
-  /** Requests of clients. */
+  /** Returns the latencies of client requests. */
   public SummaryReading ofClients() {
     return clients.read();
   }
 
-  /** Fetches of followers. */
+  /** Returns the latencies of follower fetches. */
   public SummaryReading ofFollowers() {
     return followers.read();
   }

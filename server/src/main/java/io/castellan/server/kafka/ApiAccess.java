@@ -6,23 +6,23 @@ import io.castellan.server.kafka.acl.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may call an API at all, where an authorizer is configured. Handlers check what a request
- * names, and answer in the API's own words; what only brokers ask of each other needs {@code
- * ClusterAction}, or the connection is closed. A new API has to be put on one side before it
- * compiles.
+ * Requires {@code ClusterAction} for inter-broker APIs; a connection that lacks it is closed. All
+ * other APIs are authorized per resource by their handlers. The switch is exhaustive, so a new API
+ * does not compile until it is classified.
  */
 final class ApiAccess {
   private ApiAccess() {}
 
   /**
-   * Why somebody may not call an API; null when he may, as far as can be told without looking in.
+   * Returns why the principal may not call the API, or null if it may. Does not inspect the request
+   * body.
    */
   static @Nullable String objection(Authorizer authorizer, ConnectionIdentity who, ApiKey api) {
     return !isForBrokers(api)
             || authorizer.allows(
                 who, api, Operation.CLUSTER_ACTION, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         ? null
-        : api + " by " + who.principal() + ", who is not allowed ClusterAction";
+        : api + " request from " + who.principal() + ", which lacks the ClusterAction permission";
   }
 
   private static boolean isForBrokers(ApiKey api) {

@@ -9,22 +9,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads an API to its handler, and says which versions are served. What is not in here is not
- * advertised, and what is advertised is in here.
+ * Maps each API to its handler and supported versions. ApiVersions responses are built from this
+ * registry.
  *
- * <p>Filled while the broker is put together; once a listener is open, versions can only be
- * withheld.
+ * <p>Handlers are registered while the broker is assembled. Once a listener is open, the only
+ * allowed change is to lower an advertised version.
  */
 public final class ApiTable {
 
   /**
-   * One served API.
+   * A registered API with its handler and statistics.
    *
-   * @param handler answers it
-   * @param minVersion the first version served, inclusive
-   * @param maxVersion the last version served, inclusive
-   * @param counts how often each version was asked for
-   * @param times how long the answers took
+   * @param minVersion the lowest supported version, inclusive
+   * @param maxVersion the highest supported version, inclusive
+   * @param counts the number of requests per version
    */
   public record Served(
       Handler<?, ?> handler,
@@ -33,17 +31,16 @@ public final class ApiTable {
       VersionCounts counts,
       AnswerTimes times) {
 
-    /** The API. */
     public ApiKey api() {
       return handler.api();
     }
 
-    /** How many requests of a served version there were. */
+    /** Returns the number of requests received with a supported version. */
     public long count(int version) {
       return counts.of(version);
     }
 
-    /** Whether a version is served. */
+    /** Returns whether the version is supported. */
     public boolean serves(int version) {
       return version >= minVersion && version <= maxVersion;
     }
@@ -53,23 +50,23 @@ public final class ApiTable {
 
   private final Map<ApiKey, Short> withheld = new ConcurrentHashMap<>();
 
-  /** Serve an API in every version that the protocol module can read and write. */
+  /** Registers a handler for every version that the protocol module supports. */
   public void serve(Handler<?, ?> handler) {
     serve(handler, handler.api().minVersion(), handler.api().maxVersion());
   }
 
   /**
-   * Serve some versions of an API.
+   * Registers a handler for a range of versions.
    *
-   * @param minVersion the first version, inclusive
-   * @param maxVersion the last version, inclusive
+   * @param minVersion the lowest version, inclusive
+   * @param maxVersion the highest version, inclusive
    */
   public void serve(Handler<?, ?> handler, int minVersion, int maxVersion) {
     ApiKey api = handler.api();
     if (minVersion > maxVersion || !api.serves(minVersion) || !api.serves(maxVersion)) {
       throw new IllegalArgumentException(
           String.format(
-              "%s versions: %d-%d (expected: within %d-%d)",
+              "Cannot register %s versions %d-%d: the protocol module supports %d-%d",
               api, minVersion, maxVersion, api.minVersion(), api.maxVersion()));
     }
     Served served =
@@ -80,30 +77,34 @@ public final class ApiTable {
             new VersionCounts(minVersion, maxVersion),
             new AnswerTimes());
     if (table.putIfAbsent(api, served) != null) {
-      throw new IllegalArgumentException(api + ": second handler (expected: one)");
+      throw new IllegalArgumentException(api + " already has a handler");
     }
   }
 
   /**
-   * Tells clients of no version above one from now on. Those who know of more are served as before.
+   * Stops advertising versions above {@code maxVersion}. Clients that already use a higher version
+   * are still served.
    *
-   * @return whether that is news
+   * @return true if the API was not capped before
    */
   public boolean withholdAbove(ApiKey api, int maxVersion) {
     return withheld.put(api, (short) maxVersion) == null;
   }
 
-  /** The last version that clients are told of; below the first one if they are told of none. */
+  /**
+   * Returns the highest advertised version, which is below the minimum version if the API is not
+   * advertised.
+   */
   public short lastOffered(Served served) {
     return withheld.getOrDefault(served.api(), served.maxVersion());
   }
 
-  /** What serves an API; null when nothing does. */
+  /** Returns the entry for an API, or null if it has no handler. */
   public @Nullable Served find(ApiKey api) {
     return table.get(api);
   }
 
-  /** All that is served, by ascending key. */
+  /** Returns all registered APIs in ascending key order. */
   public Collection<Served> served() {
     return Collections.unmodifiableCollection(table.values());
   }

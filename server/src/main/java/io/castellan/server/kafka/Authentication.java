@@ -11,24 +11,25 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the client of one connection has proved who it is, and until when that holds. Owned by
- * the connection's event loop.
+ * The authentication state of one connection and the expiry of its SASL session. Owned by the
+ * connection's event loop.
  *
- * <p>A client chooses a mechanism, exchanges tokens, and may then ask for anything; where proofs
- * run out it begins anew on the same connection (KIP-368), as the same person and in the same way.
+ * <p>A client selects a mechanism, exchanges tokens, and may then send any request. If sessions
+ * expire, it re-authenticates on the same connection (KIP-368) with the same principal and
+ * mechanism.
  */
 public final class Authentication {
-  /** What a client may ask next. */
+  /** Determines which requests the client may send next. */
   private enum State {
-    /** Which mechanism it would use. */
+    /** Waiting for a SaslHandshake request. */
     CHOOSING,
-    /** Tokens in requests of their own. */
+    /** Waiting for tokens in SaslAuthenticate requests. */
     EXCHANGING,
-    /** Tokens without any header, as clients before 1.0 send them. */
+    /** Waiting for raw tokens without a request header, as sent by clients before 1.0. */
     EXCHANGING_RAW,
-    /** Anything. */
+    /** Authenticated: all requests are accepted. */
     OPEN,
-    /** Nothing. */
+    /** Authentication failed: no request is accepted. */
     FAILED
   }
 
@@ -43,8 +44,10 @@ public final class Authentication {
   private long expiresMs = Long.MAX_VALUE;
 
   /**
-   * @param identity what is known already
-   * @param offer null where nothing more need be proved
+   * Creates the state for a new connection.
+   *
+   * @param identity the identity before authentication
+   * @param saslConfig null if the listener does not use SASL
    */
   public Authentication(ConnectionIdentity identity, @Nullable SaslOffer offer, Clock clock) {
     this.identity = identity;
@@ -53,30 +56,33 @@ public final class Authentication {
     this.state = offer == null ? State.OPEN : State.CHOOSING;
   }
 
-  /** Who the client is, as far as it has proved. */
+  /** Returns the client's identity as authenticated so far. */
   public ConnectionIdentity identity() {
     return identity;
   }
 
-  /** TLS has proved who it is. */
+  /** Sets the principal from the client's TLS certificate. */
   void onCertificate(Principal principal) {
     identity = identity.with(principal);
   }
 
-  /** TLS has proved who it is, and that is nobody whom we have a name for. */
+  /**
+   * Fails authentication because no mapping rule matches the subject of the client's certificate.
+   */
   void onStranger() {
     state = State.FAILED;
   }
 
-  /** Why a request may not be made now; null when it may. */
+  /** Returns why the request is not allowed in the current state, or null if it is allowed. */
   @Nullable String objection(ApiKey api) {
     boolean begins = api == ApiKey.SASL_HANDSHAKE;
     return switch (state) {
-      case OPEN -> begins || !hasRunOut() ? null : "its authentication has run out";
+      case OPEN -> begins || !hasRunOut() ? null : "SASL session expired";
       case CHOOSING ->
-          begins || api == ApiKey.API_VERSIONS ? null : api + " before its authentication";
-      case EXCHANGING -> api == ApiKey.SASL_AUTHENTICATE ? null : api + " amid its authentication";
-      case EXCHANGING_RAW, FAILED -> api + " after its authentication failed";
+          begins || api == ApiKey.API_VERSIONS ? null : api + " request before SASL authentication";
+      case EXCHANGING ->
+          api == ApiKey.SASL_AUTHENTICATE ? null : api + " request during SASL authentication";
+      case EXCHANGING_RAW, FAILED -> api + " request after failed authentication";
     };
   }
 
@@ -85,10 +91,10 @@ public final class Authentication {
   }
 
   /**
-   * The longest frame that the client may send now: before it has proved who it is, no longer than
-   * a token.
+   * Returns the largest frame that the client may send now. Before authentication this is the
+   * maximum SASL token size.
    *
-   * @param maxRequestBytes the longest one of a client that has
+   * @param maxRequestBytes the limit for authenticated clients
    */
   int maxFrameBytes(int maxRequestBytes) {
     return state == State.OPEN || offer == null
@@ -96,29 +102,30 @@ public final class Authentication {
         : Math.min(maxRequestBytes, offer.maxTokenBytes());
   }
 
-  /** Whether the next frame is a token, without any header. */
+  /** Returns whether the next frame is a SASL token without a request header. */
   boolean takesRawTokens() {
     return state == State.EXCHANGING_RAW;
   }
 
   /**
-   * Whether the first frame of all may be a token: consumers of 0.9 begin GSSAPI without a word.
+   * Returns whether the first frame may be a raw token. Kafka 0.9 clients start GSSAPI without a
+   * handshake.
    */
   boolean mayBeginRaw() {
     return state == State.CHOOSING && !again && offer != null && offer.find("GSSAPI") != null;
   }
 
-  /** The names of the mechanisms on offer. */
+  /** Returns the names of the enabled SASL mechanisms. */
   public List<String> mechanisms() {
     return offer == null ? List.of() : offer.names();
   }
 
-  /** How long who has failed waits for the answer. */
+  /** Returns how long the response to a failed authentication is delayed. */
   public int failureDelayMs() {
     return offer == null ? 0 : offer.failureDelayMs();
   }
 
-  /** Whether a mechanism may be chosen now. */
+  /** Returns whether a SaslHandshake request is allowed now. */
   public boolean canBegin() {
     return offer != null && (state == State.CHOOSING || isReauthenticating());
   }
@@ -128,10 +135,10 @@ public final class Authentication {
   }
 
   /**
-   * The client chooses a mechanism.
+   * Selects the SASL mechanism that the client requested.
    *
-   * @param raw whether its tokens will come without headers
-   * @return whether that is on offer, and is the one that it chose before
+   * @param raw whether tokens will arrive without request headers
+   * @return true if the mechanism is enabled and, on re-authentication, unchanged
    */
   public boolean choose(String name, boolean raw) {
     SaslMechanism chosen = offer == null ? null : offer.find(name);
@@ -145,25 +152,24 @@ public final class Authentication {
     return true;
   }
 
-  /** Whether tokens are expected in requests of their own. */
+  /** Returns whether a SaslAuthenticate request is expected. */
   public boolean isExchanging() {
     return state == State.EXCHANGING;
   }
 
   /**
-   * Answers a token.
+   * Evaluates a SASL token from the client.
    *
-   * @return null when the mechanism has no answer, as the last token of some has none
-   * @throws SaslException when the client has proved not to be who it says; the connection is to be
-   *     closed then
+   * @return the challenge to send, or null if the mechanism has none for its final token
+   * @throws SaslException if authentication fails; the caller must close the connection
    */
   public byte @Nullable [] answer(byte[] token) throws SaslException {
-    SaslMechanism chosen = Objects.requireNonNull(mechanism, "no mechanism");
-    SaslOffer limits = Objects.requireNonNull(offer, "no offer");
+    SaslMechanism chosen = Objects.requireNonNull(mechanism, "No SASL mechanism has been selected");
+    SaslOffer limits = Objects.requireNonNull(offer, "SASL is not enabled on this listener");
     try {
       if (token.length > limits.maxTokenBytes()) {
         throw new SaslException(
-            "token of " + token.length + " bytes (sasl.server.max.receive.size)");
+            "SASL token of " + token.length + " bytes exceeds sasl.server.max.receive.size");
       }
       SaslExchange mine = exchange;
       if (mine == null) {
@@ -198,27 +204,27 @@ public final class Authentication {
     state = State.OPEN;
   }
 
-  /** Whether the client has proved who it is. */
+  /** Returns whether the client is authenticated. */
   public boolean isComplete() {
     return state == State.OPEN;
   }
 
-  /** Whether a delegation token was its proof. */
+  /** Returns whether the client authenticated with a delegation token. */
   public boolean isByToken() {
     return byToken;
   }
 
-  /** For how long its proof holds, from now on; 0 for ever. */
+  /** Returns the remaining session lifetime, or 0 if the session does not expire. */
   public long lifetimeMs() {
     return expiresMs == Long.MAX_VALUE ? 0 : Math.max(1, expiresMs - clock.monotonicMs());
   }
 
-  /** The name of the mechanism that the client has chosen; empty for none. */
+  /** Returns the name of the selected mechanism, or an empty string if there is none. */
   public String mechanism() {
     return mechanism == null ? "" : mechanism.name();
   }
 
-  /** Forget what was exchanged. */
+  /** Discards the SASL exchange in progress. */
   void close() {
     if (exchange != null) {
       exchange.close();

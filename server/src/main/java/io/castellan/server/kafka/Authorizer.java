@@ -4,9 +4,11 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.acl.ResourceType;
 
-/** Decides who may do what. For any thread; answers at once. */
+/**
+ * Decides whether a principal may perform an operation on a resource. Thread-safe and non-blocking.
+ */
 public interface Authorizer {
-  /** Everybody may do everything, as where no authorizer is configured. */
+  /** Allows everything. Used when no authorizer is configured. */
   Authorizer OPEN =
       new Authorizer() {
         @Override
@@ -36,19 +38,22 @@ public interface Authorizer {
         }
       };
 
-  /** Whether there are rules at all. */
+  /** Returns whether ACLs are enforced. */
   boolean isConfigured();
 
-  /** Whether a client may do something to a resource; a denial is logged with the request's API. */
+  /**
+   * Returns whether the client may perform the operation. A denial is logged with the request's
+   * API.
+   */
   boolean allows(
       ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name);
 
   /**
-   * The same without a word in the log: for lists of what somebody may see or do, of which the rest
-   * is left out.
+   * Returns whether the client may perform the operation, without logging a denial. Used to filter
+   * listings.
    */
   boolean grants(ConnectionIdentity who, Operation operation, ResourceType type, String name);
 
-  /** Whether somebody may do something to at least one resource of a type. */
+  /** Returns whether the client may perform the operation on at least one resource of the type. */
   boolean allowsAny(ConnectionIdentity who, Operation operation, ResourceType type);
 }

@@ -4,22 +4,22 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** How many connections there are, by listener and by what their clients run on. Any thread. */
+/** Counts open connections by listener and client software. Thread-safe. */
 public final class ClientCensus {
-  /** Names are the clients' own, so there may be no end of them. */
+  /** Bounds the map, because clients choose their own software names. */
   private static final int MAX_KINDS = 1_000;
 
   private static final ClientSoftware OTHERS = new ClientSoftware("others", "~");
 
-  /** A kind of connection. */
+  /** The listener and client software that a connection is counted under. */
   public record Kind(String listener, ClientSoftware software) {}
 
   private final Map<Kind, Integer> connections = new ConcurrentHashMap<>();
 
   /**
-   * A connection has said, or let guess, what it is.
+   * Counts a connection.
    *
-   * @return what it is counted as until {@link #leave}
+   * @return the key to pass to {@link #leave}
    */
   public Kind enter(String listener, ClientSoftware software) {
     Kind kind = new Kind(listener, software);
@@ -30,12 +30,12 @@ public final class ClientCensus {
     return kind;
   }
 
-  /** A connection that was counted is gone, or is something else. */
+  /** Stops counting a connection that closed or reported different software. */
   public void leave(Kind kind) {
     connections.computeIfPresent(kind, (k, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Every kind and how many there are. */
+  /** Passes each key and its connection count to the action. */
   public void forEach(BiConsumer<Kind, Integer> each) {
     connections.forEach(each);
   }

@@ -8,32 +8,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a client runs on, as it says itself (KIP-511), or as its first request lets guess.
+ * The client's software name and version, as reported (KIP-511) or as guessed from its first
+ * request.
  *
  * @param name such as {@code apache-kafka-java}
- * @param version such as {@code 3.4.1}; a guess begins with {@code ~}
+ * @param version such as {@code 3.4.1}; a guess starts with {@code ~}
  */
 public record ClientSoftware(String name, String version) {
-  /** What names and versions are made of. */
+  /** Matches a valid software name or version. */
   public static final Pattern PLAIN =
       Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
 
   private static final String JAVA = "apache-kafka-java";
   private static final String NO_NAME = "unknown";
 
-  /** Nothing is known of it yet. */
+  /** Used until the connection's first request has been read. */
   public static final ClientSoftware UNKNOWN = new ClientSoftware(NO_NAME, "");
 
   private static final int MAX_LENGTH = 64;
   private static final int FIRST_WITH_NAMES = 3;
 
-  /** What kafka-python calls itself unless its user does otherwise. */
+  /** Matches the default client ID of kafka-python. */
   private static final Pattern KAFKA_PYTHON = Pattern.compile("kafka-python-(\\d[\\d.]{0,31}+).*");
 
   /**
-   * What a request tells.
+   * Identifies the client software from a request.
    *
-   * @param request the body; only that of ApiVersions is looked at
+   * @param request the request body, which is inspected only for ApiVersions
    */
   public static ClientSoftware of(RequestHeader header, Record request) {
     if (header.apiVersion() >= FIRST_WITH_NAMES
@@ -62,12 +63,14 @@ public record ClientSoftware(String name, String version) {
       }
     }
     if (header.apiKey() != ApiKey.API_VERSIONS) {
-      return new ClientSoftware(NO_NAME, "~before-0.10"); // nobody who can ask begins otherwise
+      // Newer clients always start with ApiVersions.
+      return new ClientSoftware(NO_NAME, "~before-0.10");
     }
     return switch (header.apiVersion()) {
       case 1 -> new ClientSoftware(JAVA, "~0.11-1.1");
       case 2 -> new ClientSoftware(JAVA, "~2.0-2.3");
-      default -> new ClientSoftware(NO_NAME, "~0.10"); // many libraries never ask in a later one
+      // Many libraries only ever send version 0.
+      default -> new ClientSoftware(NO_NAME, "~0.10");
     };
   }
 }

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of its event loop's time one connection takes, from the first request of a read until
- * everything that it brought is written: what {@code request_percentage} limits. Measured only
- * where somebody is limited in it. Owned by the connection's event loop.
+ * Measures the event loop time that a connection uses for the {@code request_percentage} quota,
+ * from the first request of a read until the read's data has been written. Active only if a request
+ * quota is configured. Owned by the connection's event loop.
  */
 final class ClientWork {
   private static final double NANOS_PER_PERCENT = TimeUnit.SECONDS.toNanos(1) / 100.0;
@@ -22,7 +22,7 @@ final class ClientWork {
     this.quotas = quotas;
   }
 
-  /** A request has been read. */
+  /** Starts measuring when the first request of a read arrives. */
   void begin() {
     if (!begun && quotas.limit(QuotaKey.REQUEST_PERCENTAGE)) {
       begun = true;
@@ -30,14 +30,14 @@ final class ClientWork {
     }
   }
 
-  /** Whose it was. */
+  /** Remembers the request whose client is charged for the time. */
   void onRequest(RequestContext context) {
     if (begun) {
       last = context;
     }
   }
 
-  /** The read is over. */
+  /** Stops measuring at the end of the read and records the time against the quota. */
   void end() {
     if (begun) {
       begun = false;

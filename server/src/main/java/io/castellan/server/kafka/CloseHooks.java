@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What must be released when a connection closes, and which waits end when its client stops
- * sending. Owned by the connection's event loop.
+ * Hooks that release resources when a connection closes, and hooks that complete delayed requests
+ * when the client half-closes it. Owned by the connection's event loop.
  */
 public final class CloseHooks {
   private final Set<Runnable> hooks = Collections.newSetFromMap(new IdentityHashMap<>(4));
@@ -17,14 +17,17 @@ public final class CloseHooks {
   private boolean inputClosed;
 
   /**
-   * Whether the client has stopped sending. It may be gone, so a request should not wait for data
-   * on its behalf.
+   * Returns whether the client has stopped sending. It may be gone, so requests should not wait for
+   * data.
    */
   public boolean isInputClosed() {
     return inputClosed;
   }
 
-  /** Runs a hook that ends a wait when the client stops sending; at once if it has. */
+  /**
+   * Registers a hook that completes a delayed request when the client stops sending. Runs it
+   * immediately if the client already has.
+   */
   public void addWait(Runnable end) {
     if (inputClosed) {
       end.run();
@@ -33,12 +36,15 @@ public final class CloseHooks {
     }
   }
 
-  /** Forgets a wait that has ended. */
+  /** Unregisters the hook of a delayed request that has completed. */
   public void removeWait(Runnable end) {
     waits.remove(end);
   }
 
-  /** Run a hook when the connection closes; at once if it has. */
+  /**
+   * Registers a hook to run when the connection closes. Runs it immediately if the connection is
+   * already closed.
+   */
   public void add(Runnable hook) {
     if (closed) {
       hook.run();
@@ -47,7 +53,7 @@ public final class CloseHooks {
     }
   }
 
-  /** Forget a hook that was added. */
+  /** Unregisters a close hook. */
   public void remove(Runnable hook) {
     hooks.remove(hook);
   }

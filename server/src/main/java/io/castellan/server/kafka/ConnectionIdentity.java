@@ -4,33 +4,32 @@ import io.castellan.server.auth.Principal;
 import java.net.InetSocketAddress;
 
 /**
- * Where a connection comes from and who is at its other end.
+ * The origin and principal of a client connection.
  *
- * @param listenerName the listener that accepted it, such as {@code PLAINTEXT}
- * @param remoteAddress the peer's address
- * @param clientHost the same as group coordinators show and store it, {@code /10.1.2.3}
- * @param principal the peer, as far as it proved itself
+ * @param listenerName the listener that accepted the connection, such as {@code PLAINTEXT}
+ * @param clientHost the address as group coordinators show and store it, such as {@code /10.1.2.3}
+ * @param principal the principal as authenticated so far
  */
 public record ConnectionIdentity(
     String listenerName, InetSocketAddress remoteAddress, String clientHost, Principal principal) {
 
-  /** With the text that belongs to the address. */
+  /** Derives {@code clientHost} from the remote address. */
   public ConnectionIdentity(
       String listenerName, InetSocketAddress remoteAddress, Principal principal) {
     this(listenerName, remoteAddress, "/" + text(remoteAddress), principal);
   }
 
-  /** The same connection, whose peer has proved to be somebody. */
+  /** Returns a copy with the authenticated principal. */
   public ConnectionIdentity with(Principal proved) {
     return new ConnectionIdentity(listenerName, remoteAddress, clientHost, proved);
   }
 
-  /** The peer for log lines: {@code 10.1.2.3:51234}. */
+  /** Returns the remote address for log lines, such as {@code 10.1.2.3:51234}. */
   public String peer() {
     return host() + ":" + remoteAddress.getPort();
   }
 
-  /** The peer's address alone: {@code 10.1.2.3}. */
+  /** Returns the remote address without the port, such as {@code 10.1.2.3}. */
   public String host() {
     return clientHost.substring(1);
   }

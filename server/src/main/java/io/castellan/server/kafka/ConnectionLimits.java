@@ -16,30 +16,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many connections the broker takes, in all, at each listener and from one address, and how
- * many a second. Any thread.
+ * Limits the number of connections per broker, listener and IP address, and the connection creation
+ * rate. Thread-safe.
  *
- * <p>As in stock, connections beyond {@code max.connections} and those that come quicker than
- * {@code max.connection.creation.rate} wait in the system's queue until there is room for them
- * (KIP-402, KIP-612), and those beyond {@code max.connections.per.ip} are closed.
+ * <p>As in Apache Kafka, connections beyond {@code max.connections} or {@code
+ * max.connection.creation.rate} wait in the accept backlog (KIP-402, KIP-612), and connections
+ * beyond {@code max.connections.per.ip} are closed.
  */
 public final class ConnectionLimits {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimits.class);
 
-  /** So much of a rate may come at once, after some quiet. */
+  /** After an idle period, this much time's worth of the rate may be used at once. */
   private static final long BURST_MICROS = 1_000_000;
 
   /**
-   * What is allowed.
+   * The connection limits.
    *
-   * @param maxConnections in all, over every listener
-   * @param maxPerIp from one address
-   * @param overrides addresses with a limit of their own
-   * @param creationRate connections a second, over every listener
-   * @param maxByListener for listeners that have a limit of their own as well
-   * @param rateByListener likewise
-   * @param brokersListener one that {@code maxConnections} does not hold back where there are
-   *     others, for brokers must be able to reach each other; null for none
+   * @param maxConnections the limit across all listeners
+   * @param maxPerIp the default limit per IP address
+   * @param overrides the limits of specific IP addresses
+   * @param creationRate new connections per second across all listeners
+   * @param maxByListener additional per-listener connection limits
+   * @param rateByListener additional per-listener creation rates
+   * @param interBrokerListener the listener that is exempt from the broker-wide limits if there are
+   *     other listeners, so that brokers can always reach each other; null for none
    */
   public record Settings(
       int maxConnections,
@@ -49,7 +49,7 @@ public final class ConnectionLimits {
       Map<String, Integer> maxByListener,
       Map<String, Integer> rateByListener,
       @Nullable String brokersListener) {
-    /** No limits. */
+    /** A config without limits. */
     public static final Settings NONE =
         new Settings(
             Integer.MAX_VALUE,
@@ -68,29 +68,26 @@ public final class ConnectionLimits {
   private final List<Door> doors = new CopyOnWriteArrayList<>();
   private volatile Settings settings;
 
-  /**
-   * @param clock for the rates
-   */
   public ConnectionLimits(Settings settings, Clock clock) {
     this.settings = settings;
     this.clock = clock;
   }
 
-  /** No limits. */
+  /** Returns an instance without limits. */
   public static ConnectionLimits none() {
     return new ConnectionLimits(Settings.NONE, Clock.SYSTEM);
   }
 
-  /** Other limits from now on; connections that are open stay. */
+  /** Applies new limits. Existing connections stay open. */
   public void update(Settings changed) {
     settings = changed;
     doors.forEach(Door::openIfThereIsRoom);
   }
 
   /**
-   * The gate of a listener.
+   * Creates the accept gate for a listener.
    *
-   * @param open lets the listener accept again, from any thread
+   * @param resumeAccepting makes the listener accept again; called from any thread
    */
   public AcceptGate door(String listener, Runnable open) {
     Door door = new Door(listener, open);
@@ -98,16 +95,16 @@ public final class ConnectionLimits {
     return door;
   }
 
-  /** A listener accepts no more; connections that came through it still count. */
+  /** Removes the gate of a listener that stopped accepting. Its open connections still count. */
   public void remove(AcceptGate door) {
     doors.remove(door);
   }
 
   /**
-   * Count a connection from an address.
+   * Counts a connection against the per-IP limit until {@link #release}.
    *
-   * @return null when it may stay, and is counted until {@link #release}; else why not, and it is
-   *     not counted
+   * @return null if the connection is admitted, otherwise the reason for rejecting it, in which
+   *     case it is not counted
    */
   public @Nullable String tryAcquire(InetAddress address) {
     Settings now = settings;
@@ -115,24 +112,29 @@ public final class ConnectionLimits {
     int fromHere = perIp.merge(address, 1, Integer::sum);
     if (fromHere > limit) {
       release(address);
-      return "max.connections.per.ip: " + fromHere + " (expected: <= " + limit + ")";
+      return "too many connections from this address ("
+          + fromHere
+          + ", max.connections.per.ip is "
+          + limit
+          + ")";
     }
     return null;
   }
 
-  /** A connection that was counted for its address is gone. */
+  /** Releases a connection counted by {@link #tryAcquire}. */
   public void release(InetAddress address) {
     perIp.computeIfPresent(address, (ip, count) -> count == 1 ? null : count - 1);
   }
 
-  /** How many connections there are now. */
+  /** Returns the number of open connections. */
   public int total() {
     return total.get();
   }
 
   /**
-   * Take one connection out of a rate, and say how long the next has to wait. What is kept is the
-   * time up to which the rate is used up, at most {@link #BURST_MICROS} in the past.
+   * Records one connection against a rate and returns how long the next one must wait. The state is
+   * the time up to which the rate has been consumed, which is at most {@link #BURST_MICROS} in the
+   * past.
    */
   private static long waitMs(AtomicLong paidUntilMicros, int rate, long nowMicros) {
     if (rate == Integer.MAX_VALUE) {
@@ -177,13 +179,14 @@ public final class ConnectionLimits {
         return waitMs;
       }
       closed = true;
-      // A connection may have closed after we looked and before we said that we wait for one.
+      // Check again: a connection may have closed before the paused flag was set.
       if (!isFull()) {
         closed = false;
         return waitMs;
       }
       log.warn(
-          "connections wait listener={} open={} in all={} (max.connections)",
+          "Reached max.connections, new connections wait until others close listener={}"
+              + " listenerConnections={} totalConnections={}",
           listener,
           count.get(),
           total.get());
@@ -201,7 +204,10 @@ public final class ConnectionLimits {
           || (total.get() >= now.maxConnections && !isExempt(now));
     }
 
-    /** KIP-402, KIP-612: clients that use up the broker's limits do not keep other brokers out. */
+    /**
+     * Exempts the inter-broker listener, so that clients at the broker-wide limits cannot lock out
+     * other brokers (KIP-402, KIP-612).
+     */
     private boolean isExempt(Settings now) {
       return doors.size() > 1 && listener.equals(now.brokersListener);
     }

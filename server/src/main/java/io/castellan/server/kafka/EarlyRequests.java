@@ -8,10 +8,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has sent before the broker answers clients. Owned by the connection's event loop.
+ * Holds the requests that a connection receives before the broker is ready to serve clients. Owned
+ * by the connection's event loop.
  */
 final class EarlyRequests {
-  /** What a controller says, and how anybody's connection may begin. */
+  /** Controller requests, and the requests that set up a connection. */
   private static final Set<Short> HEARD =
       Set.copyOf(
           EnumSet.of(
@@ -27,14 +28,17 @@ final class EarlyRequests {
 
   private final ArrayDeque<ByteBuf> frames = new ArrayDeque<>();
 
-  /** Whether a frame need not wait; if those before it do, it does as well. */
+  /**
+   * Returns whether the frame can be handled now. It cannot overtake frames that are already
+   * queued.
+   */
   boolean passes(ByteBuf frame) {
     return frames.isEmpty()
         && frame.readableBytes() >= Short.BYTES
         && HEARD.contains(frame.getShort(frame.readerIndex()));
   }
 
-  /** Keep a frame; true if it is the first. */
+  /** Queues a frame and returns true if it is the first. */
   boolean keep(ByteBuf frame) {
     frames.add(frame);
     return frames.size() == 1;
@@ -44,7 +48,7 @@ final class EarlyRequests {
     return frames.isEmpty();
   }
 
-  /** The next frame in order, or null. */
+  /** Returns the next frame in arrival order, or null. */
   @Nullable ByteBuf next() {
     return frames.poll();
   }

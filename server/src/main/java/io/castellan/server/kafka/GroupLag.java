@@ -1,20 +1,21 @@
 package io.castellan.server.kafka;
 
 /**
- * How far a group is behind in a partition.
+ * The lag of a group on one partition.
  *
- * @param committed the next offset that it will read; of a share group, whose members are done with
- *     records in any order, the offset that it would be at had it read as many in theirs
- * @param end the offset behind the last record that it could read; -1 when no leader tells it
+ * @param committedOffset the next offset that the group will read. A share group completes records
+ *     out of order, so this is the offset it would have reached had it completed the same number in
+ *     order.
+ * @param endOffset the offset after the last readable record, or -1 if no leader reported it
  */
 public record GroupLag(String group, TopicPartition partition, long committed, long end) {
 
-  /** Whether it is known where the partition ends. */
+  /** Returns whether the end offset is known. */
   public boolean isKnown() {
     return end >= 0;
   }
 
-  /** How many records it has not read; 0 when that is not known. */
+  /** Returns the number of unread records, or 0 if the end offset is unknown. */
   public long records() {
     return isKnown() ? Math.max(0, end - committed) : 0;
   }

@@ -3,33 +3,31 @@ package io.castellan.server.kafka;
 import io.castellan.kafka.protocol.ApiKey;
 
 /**
- * Answers one API. One instance serves all connections, so it holds no state of a request; it is
- * called on the event loop of the connection that asked, must not block, and may complete the
- * answer at once or later from any thread.
+ * Handles the requests of one Kafka API. One instance serves all connections, so it holds no
+ * per-request state. It is called on the connection's event loop and must not block. It may respond
+ * immediately, or later from any thread.
  *
- * <p>A handler that throws has a bug: the connection is closed with one log line, the rest of the
- * broker serves on.
+ * <p>An exception from a handler is a bug: it is logged and closes that connection only.
  *
  * @param <Q> the request record
  * @param <R> the response record
  */
 public interface Handler<Q extends Record, R extends Record> {
 
-  /** The API that it answers. */
+  /** Returns the API that this handler serves. */
   ApiKey api();
 
-  /** The request's class, which is also its schema. */
+  /** Returns the request class, which is also its schema. */
   Class<Q> requestType();
 
-  /** The response's class, which is also its schema. */
+  /** Returns the response class, which is also its schema. */
   Class<R> responseType();
 
   /**
-   * Answer one request.
+   * Handles one request.
    *
-   * @param context who asks, and how
-   * @param request what is asked; its buffers live until the answer is completed
-   * @param answer to be completed exactly once
+   * @param request the request, whose buffers stay valid until the responder is completed
+   * @param responder must be completed exactly once
    */
   void handle(RequestContext context, Q request, Answer<R> answer);
 }

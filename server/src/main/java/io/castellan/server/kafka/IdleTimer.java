@@ -7,24 +7,27 @@ import io.netty.handler.timeout.IdleStateHandler;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells {@link KafkaConnection} that nothing has come or been sent for {@code
+ * Notifies {@link KafkaConnection} when nothing has been received or sent for {@code
  * connections.max.idle.ms}.
  *
- * <p>Netty's own timer for both directions wants to be told of every single message that it was
- * written, which is a good part of the work for a small answer. So this is the one for reading, and
- * what is sent counts as if it had been read. Owned by the connection's event loop.
+ * <p>Netty's all-idle timer adds a listener to every write, which is a large part of the cost of a
+ * small response. This class uses the read-idle timer instead and counts a flush as a read. Owned
+ * by the connection's event loop.
  */
 final class IdleTimer extends IdleStateHandler {
   private boolean counted;
 
-  /** Where the client was in what it is sent, when this was last looked at. */
+  /** The progress of the pending writes at the last idle check. */
   private long lastPlace;
 
   IdleTimer(long maxIdleMs) {
     super(maxIdleMs, 0, 0, TimeUnit.MILLISECONDS);
   }
 
-  /** Most answers are sent at the end of the read that brought the request. */
+  /**
+   * Skips the extra timer reset for responses that are flushed at the end of a read, which most
+   * are.
+   */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
     counted = true;
@@ -32,7 +35,7 @@ final class IdleTimer extends IdleStateHandler {
     counted = false;
   }
 
-  /** Who takes long for a large answer is not idle as long as he takes some of it. */
+  /** Treats a client that slowly reads a large response as active, as long as it makes progress. */
   @Override
   protected void channelIdle(ChannelHandlerContext ctx, IdleStateEvent event) throws Exception {
     ChannelOutboundBuffer unsent = ctx.channel().unsafe().outboundBuffer();

@@ -33,39 +33,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's connection: turns frames into calls of handlers, and keeps the answers in order.
- * Owned by its event loop.
+ * One Kafka client connection: decodes frames, dispatches them to handlers and sends the responses
+ * in order. Owned by its event loop.
  *
- * <p>Requests of one connection are handed to their handlers in order, without waiting for the
- * answers of those before: what must not overtake (two produce requests for one partition) meets
- * the same lane and stays in order there.
+ * <p>Requests are dispatched in order without waiting for earlier responses. Requests that must not
+ * be reordered, such as two Produce requests for one partition, run on the same lane, which keeps
+ * their order.
  */
 final class KafkaConnection extends ChannelInboundHandlerAdapter {
   /**
-   * How many unanswered requests stop the reading. Clients keep five in flight at most unless they
-   * are told otherwise; the bound is what keeps a flood from filling the memory with requests.
+   * Number of outstanding requests at which reading pauses, so that a flood cannot fill the memory.
+   * By default, clients keep at most five in flight.
    */
   static final int MAX_OUTSTANDING = 16;
 
   /**
-   * The same for Produce requests. Their responses are small, and the more of them a lane finds at
-   * once, the fewer writes they take.
+   * The higher limit for Produce requests. Their responses are small, and a lane needs fewer writes
+   * when it can batch more of them.
    */
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
-  /** What any other request weighs, where a Produce request weighs 1. */
+  /** The weight of a non-Produce request, where a Produce request weighs 1. */
   private static final int WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
   /**
-   * How many bytes of unanswered requests stop the reading, since one of them may be as large as
+   * Total size of outstanding requests at which reading pauses. A single request may be as large as
    * {@code socket.request.max.bytes}.
    */
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
 
   /**
-   * So many fetches that an append has woken on the same event loop are answered before its
-   * producer: they wait for the records, he only for a receipt. That then leaves at the end of the
-   * loop's round, some 20 µs later for each of them. Where more tasks wait, he goes first.
+   * Up to this many fetches that an append woke on the same event loop are completed before the
+   * Produce response, because consumers wait for the records and the producer only for an
+   * acknowledgement. Each one slightly delays the Produce response, so with more pending tasks that
+   * response is sent first.
    */
   private static final int MAX_AHEAD = 2;
 
@@ -83,7 +84,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final RebalanceWaits rebalances;
   private boolean inputDrained;
 
-  /** Null once the broker answers clients. */
+  /** Null once the broker serves clients. */
   private @Nullable EarlyRequests early;
 
   private @Nullable String lastClientId;
@@ -91,7 +92,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final ClientWork work;
   private final ReadingPauses pauses;
   private boolean waitsForRoom;
-  private boolean served;
+  private boolean sentOtherRequest;
   private ClientCensus.@Nullable Kind kind;
 
   KafkaConnection(
@@ -121,7 +122,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     this.early = opening.isOpen() ? null : new EarlyRequests();
   }
 
-  /** Records in a response stay in their files until they are sent. */
+  /**
+   * Returns the memory that a response holds. Records stay in their files until they are sent and
+   * do not count.
+   */
   private static int memoryBytes(Object response) {
     ByteBuf whole = ((OutboundFrame) response).whole();
     return whole == null ? 0 : whole.readableBytes();
@@ -131,7 +135,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf frame = (ByteBuf) message;
     if (refused) {
-      frame.release(); // what follows a request that closed the connection is not looked at
+      frame.release(); // Ignore frames after a request that closed the connection.
       return;
     }
     if (authentication.takesRawTokens()) {
@@ -183,7 +187,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       answerUnsupportedApiVersions(ctx, header, served);
     } else if (served != null) {
       refuse(
-          "%s version: %d (expected: %d-%d) client=%s"
+          "unsupported %s version %d (supported: %d-%d) client=%s"
               .formatted(
                   header.apiKey(),
                   header.apiVersion(),
@@ -191,7 +195,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                   served.maxVersion(),
                   header.clientId()));
     } else {
-      refuse("api: %s (expected: one that is served)".formatted(header.apiKey()));
+      refuse("unsupported API %s".formatted(header.apiKey()));
     }
   }
 
@@ -266,27 +270,31 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     try {
       handler.handle(context, request, answer);
     } catch (RuntimeException bug) {
-      log.error("handler failed request=[{}]", context, bug);
-      answer.close("handler failed");
-    }
-  }
-
-  /** A token of a client that sends them bare: the answer is bare too, and none if it fails. */
-  private void onRawToken(ChannelHandlerContext ctx, ByteBuf frame) {
-    byte[] token = ByteBufUtil.getBytes(frame);
-    frame.release();
-    try {
-      byte @Nullable [] answer = authentication.answer(token);
-      if (answer != null) {
-        replies.next().send(OutboundFrame.of(ctx.alloc(), answer));
-      }
-    } catch (SaslException e) {
-      refuse("authentication failed, " + e.getMessage());
+      log.error("Unexpected error while handling request=[{}]", context, bug);
+      answer.close("unexpected error in the request handler");
     }
   }
 
   /**
-   * See who it is, by the first request and by those that tell it, and whether it finds the way.
+   * Handles a SASL token without a request header. The challenge is sent without a header too, and
+   * a failure gets no response.
+   */
+  private void onRawToken(ChannelHandlerContext ctx, ByteBuf frame) {
+    byte[] token = ByteBufUtil.getBytes(frame);
+    frame.release();
+    try {
+      byte @Nullable [] challenge = authentication.answer(token);
+      if (challenge != null) {
+        replies.next().send(OutboundFrame.of(ctx.alloc(), challenge));
+      }
+    } catch (SaslException e) {
+      refuse("authentication failed: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Identifies the client software from the first request and from ApiVersions requests, and feeds
+   * the advertised listener check.
    */
   private void look(ChannelHandlerContext ctx, RequestHeader header, Record request) {
     ApiKey api = header.apiKey();
@@ -297,11 +305,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         kind = reception.clients().enter(identity().listenerName(), software);
       }
     }
-    if (served || api == ApiKey.API_VERSIONS) {
+    if (sentOtherRequest || api == ApiKey.API_VERSIONS) {
       return;
     }
     if (api != ApiKey.METADATA) {
-      served = true;
+      sentOtherRequest = true;
       reception.advertised().onServed(identity().remoteAddress());
     } else if (ctx.channel().localAddress() instanceof InetSocketAddress local) {
       reception
@@ -321,7 +329,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Read no further until what others and we have brought is written. */
+  /**
+   * Pauses reading until enough queued Produce requests, from any connection, have been written.
+   */
   private void waitForRoom(ChannelHandlerContext ctx) {
     if (!waitsForRoom) {
       waitsForRoom = true;
@@ -337,7 +347,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Let the client wait: nothing more is read from it. Any thread. */
+  /** Throttles the client by pausing reads from its connection. May be called from any thread. */
   private void hold(ChannelHandlerContext ctx, QuotaKey limit, int ms) {
     try {
       if (ctx.executor().inEventLoop()) {
@@ -356,13 +366,15 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         ctx.executor().execute(() -> hold(ctx, limit, ms));
       }
     } catch (RejectedExecutionException eventLoopEnded) {
-      log.debug("not held, the broker stops peer={}", identity().peer());
+      log.debug(
+          "Not throttling the connection because the broker is shutting down peer={}",
+          identity().peer());
     }
   }
 
   /**
-   * KIP-511: a client asks in the newest version that it knows; it reads our range from this answer
-   * and asks again.
+   * Responds to an ApiVersions request of an unsupported version with the supported range, so that
+   * the client can retry (KIP-511).
    */
   private void answerUnsupportedApiVersions(
       ChannelHandlerContext ctx, RequestHeader header, ApiTable.Served served) {
@@ -391,7 +403,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private void refuse(String why) {
     refused = true;
     log.warn(
-        "connection closed listener={} peer={} reason={}",
+        "Closing connection listener={} peer={} reason={}",
         identity().listenerName(),
         identity().peer(),
         why);
@@ -401,7 +413,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     int tasksBefore = pendingTasks(ctx);
-    burst.end(); // may append, and wake the fetches that wait for that
+    burst.end(); // May append records and wake delayed fetches.
     work.end();
     int tasks = pendingTasks(ctx);
     if (tasks > tasksBefore && tasks <= MAX_AHEAD) {
@@ -444,8 +456,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       }
     } else if (event instanceof IdleStateEvent
         && (replies.outstanding() == 0 || !ctx.channel().isWritable())) {
-      // A fetch that waits for data is not idle; a client that has stopped reading is.
-      log.debug("idle connection closed peer={}", identity().peer());
+      // A connection with a delayed fetch is not idle, but one whose client stopped reading is.
+      log.debug("Closing idle connection peer={}", identity().peer());
       ctx.close();
     }
   }
@@ -453,7 +465,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     if (cause instanceof IOException) {
-      log.debug("connection lost peer={} reason={}", identity().peer(), cause.getMessage());
+      log.debug(
+          "Lost connection to client peer={} reason={}", identity().peer(), cause.getMessage());
       ctx.close();
       return;
     }
@@ -464,7 +477,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       }
       return;
     }
-    log.error("connection failed peer={}", identity().peer(), cause);
+    log.error("Closing connection after an unexpected error peer={}", identity().peer(), cause);
     ctx.close();
   }
 }

@@ -23,18 +23,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One of the broker's listeners: builds the pipeline of every connection that comes through it. */
+/** A broker listener. Builds the channel pipeline for each connection that it accepts. */
 public final class KafkaListener implements AutoCloseable {
 
   /**
-   * What a listener needs to know.
+   * The config of one listener.
    *
-   * @param name its name in {@code listeners}, such as {@code PLAINTEXT}
-   * @param address where it listens; port 0 takes a free one
-   * @param socket the sockets' settings
+   * @param name the name in {@code listeners}, such as {@code PLAINTEXT}
+   * @param address the bind address; port 0 picks a free port
+   * @param socket the socket options
    * @param maxRequestBytes {@code socket.request.max.bytes}
-   * @param maxIdleMs {@code connections.max.idle.ms}; 0 or less never closes
-   * @param guard what it asks of the next client
+   * @param maxIdleMs {@code connections.max.idle.ms}; 0 or less disables the idle timeout
+   * @param authConfig supplies the current TLS and SASL config for each new connection
    */
   public record Settings(
       String name,
@@ -61,9 +61,9 @@ public final class KafkaListener implements AutoCloseable {
   }
 
   /**
-   * Take the port. Connections wait until {@link #accept}.
+   * Binds the port. Connections wait in the backlog until {@link #accept} is called.
    *
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException if the port cannot be bound; the message names the address
    */
   public static KafkaListener bind(
       Settings settings, Transport transport, ApiTable table, Codecs codecs, Reception reception)
@@ -102,13 +102,13 @@ public final class KafkaListener implements AutoCloseable {
       Channel channel, Settings settings, ApiTable table, Codecs codecs, Reception reception) {
     ConnectionLimits limits = reception.limits();
     if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
-      channel.close(); // reset before it was accepted
+      channel.close(); // The connection was reset before it was accepted.
       return;
     }
     String tooMany = limits.tryAcquire(remote.getAddress());
     if (tooMany != null) {
       log.warn(
-          "connection refused listener={} peer={} reason={}",
+          "Rejected connection listener={} peer={} reason={}",
           settings.name(),
           remote.getAddress().getHostAddress(),
           tooMany);
@@ -118,7 +118,7 @@ public final class KafkaListener implements AutoCloseable {
     channel.closeFuture().addListener(closed -> limits.release(remote.getAddress()));
     long unansweredMs = reception.quotas().connect(remote.getAddress());
     if (unansweredMs > 0) {
-      // KIP-612: closed at once, it would only come back the sooner.
+      // Delay the close, or the client would only reconnect sooner (KIP-612).
       channel.config().setAutoRead(false);
       channel.eventLoop().schedule(() -> channel.close(), unansweredMs, TimeUnit.MILLISECONDS);
       return;
@@ -148,36 +148,35 @@ public final class KafkaListener implements AutoCloseable {
                 table, codecs, authentication, gate, channel.eventLoop(), reception));
   }
 
-  /** Serve the connections that wait, and all that come; nothing more when it does already. */
+  /** Starts accepting connections, including those in the backlog. Later calls have no effect. */
   public void accept() {
     if (accepts.compareAndSet(false, true)) {
       listener.accept();
-      log.info("listener open name={} address={}", name(), address());
+      log.info("Listener is accepting connections name={} address={}", name(), address());
     }
   }
 
-  /** The listener's name. */
   public String name() {
     return settings.name();
   }
 
-  /** Where it listens, with the port that was chosen. */
+  /** Returns the bound address with the actual port. */
   public InetSocketAddress address() {
     return listener.address();
   }
 
-  /** Whether nobody is connected that came through this listener. */
+  /** Returns whether this listener has no open connections. */
   public boolean isDeserted() {
     return listener.connections().isEmpty();
   }
 
-  /** Stop listening, and go on serving who is connected. */
+  /** Stops accepting connections but keeps serving the existing ones. */
   public void stopListening() {
     limits.remove(door);
     listener.stopListening();
   }
 
-  /** Stop listening and close every connection. */
+  /** Stops accepting connections and closes the existing ones. */
   @Override
   public void close() {
     limits.remove(door);

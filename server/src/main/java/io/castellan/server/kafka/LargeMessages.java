@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 
 /**
- * Bounds the memory that large requests and responses hold together, over all connections of the
- * process. Small ones, which are nearly all, touch no shared counter. Any thread.
+ * Bounds the total memory of large requests and responses across all connections of the process.
+ * Small messages, which are nearly all, touch no shared counter. Thread-safe.
  */
 final class LargeMessages {
   /** A request or response is large if it holds more memory than this. */
@@ -19,13 +19,17 @@ final class LargeMessages {
 
   private final AtomicLong requestBytes = new AtomicLong();
 
-  /** Its metric is the sum of the large responses that have not been written to their sockets. */
+  /**
+   * This allocator's metric is the total size of the large responses not yet written to their
+   * sockets.
+   */
   private final UnpooledByteBufAllocator responseBuffers = new UnpooledByteBufAllocator(true);
 
   /**
-   * Counts a decoded request until {@link #releaseRequest}. One request alone is always admitted.
+   * Counts a decoded request until {@link #releaseRequest}. A request is always admitted if no
+   * other is counted.
    *
-   * @throws RequestRejectedException if others hold too much
+   * @throws RequestRejectedException if other requests already hold too much memory
    */
   void holdRequest(long bytes, RequestLimits limits) throws RequestRejectedException {
     long before = requestBytes.getAndAdd(bytes);
@@ -42,8 +46,9 @@ final class LargeMessages {
   /**
    * Encodes a large response, which counts until its buffer is released.
    *
-   * @param encoder applies the given limit, or the lower one for repeated results
-   * @throws RequestRejectedException if it is too large, or others hold too much
+   * @param encoder applies the given size limit, or the lower one for repeated results
+   * @throws RequestRejectedException if the response is too large, or other responses already hold
+   *     too much memory
    */
   OutboundFrame encode(
       BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder, RequestLimits limits)

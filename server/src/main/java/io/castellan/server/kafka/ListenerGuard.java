@@ -10,26 +10,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a listener asks of its clients before it serves them. For any thread.
+ * The TLS and SASL config of a listener. Thread-safe.
  *
- * @param tls null for plain connections
- * @param subjects turns the subjects of certificates into names
- * @param sasl null where nobody is asked who he is
+ * @param tls null for plaintext connections
+ * @param principalMapper maps certificate subjects to principal names
+ * @param sasl null if the listener does not use SASL
  */
 public record ListenerGuard(
     @Nullable TlsPort tls, SubjectNames subjects, @Nullable SaslOffer sasl) {
   private static final Logger log = LoggerFactory.getLogger(ListenerGuard.class);
 
-  /** Lets everybody in. */
+  /** Plaintext without authentication. */
   public static final ListenerGuard NONE =
       new ListenerGuard(null, SubjectNames.parse("DEFAULT"), null);
 
-  /** The same with other keys. */
+  /** Returns a copy with a different TLS config. */
   public ListenerGuard with(TlsPort other) {
     return new ListenerGuard(other, subjects, sasl);
   }
 
-  /** Takes the name of a client from the certificate that it shows. */
+  /** Returns a TLS handshake callback that sets the principal from the client's certificate. */
   Handshake handshake(Authentication authentication) {
     return new Handshake() {
       @Override
@@ -40,7 +40,10 @@ public record ListenerGuard(
           if (name != null) {
             authentication.onCertificate(new Principal(Principal.USER, name));
           } else if (sasl == null) {
-            log.warn("no rule of ssl.principal.mapping.rules names the client subject={}", subject);
+            log.warn(
+                "Authentication failed: no rule in ssl.principal.mapping.rules matches the client"
+                    + " certificate subject={}",
+                subject);
             authentication.onStranger();
           }
         }

@@ -9,9 +9,9 @@ public final class NumberProperty {
   private NumberProperty() {}
 
   /**
-   * The property's value, or {@code fallback} if it is not set.
+   * Returns the property's value, or {@code fallback} if it is not set.
    *
-   * @throws ConfigException if it is not a number from 1 to {@code max}
+   * @throws ConfigException if the value is not a number from 1 to {@code max}
    */
   public static long positive(
       Function<String, @Nullable String> properties, String name, long fallback, long max) {
@@ -22,7 +22,7 @@ public final class NumberProperty {
     long value = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
     if (value < 1 || value > max) {
       throw new ConfigException(
-          "-D" + name + ": " + text + " (expected: a number from 1 to " + max + ")");
+          "-D" + name + ": " + text + " is invalid (must be a number from 1 to " + max + ")");
     }
     return value;
   }

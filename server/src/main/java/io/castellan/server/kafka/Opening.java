@@ -3,15 +3,14 @@ package io.castellan.server.kafka;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Whether clients are answered yet: a broker that has just started knows nothing of its cluster,
- * and what it said would be wrong. Until then their requests wait, while the controller's are
- * heard. Any thread.
+ * Holds back client requests until the broker has cluster metadata, because its responses would be
+ * wrong before then. Controller requests are served in the meantime. Thread-safe.
  */
 public final class Opening {
   private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean open;
 
-  /** One that has happened. */
+  /** Returns a gate that is already open. */
   static Opening done() {
     Opening opening = new Opening();
     opening.open();
@@ -22,17 +21,17 @@ public final class Opening {
     return open;
   }
 
-  /** Answer clients from now on, those that wait first. */
+  /** Starts serving clients and runs the waiting tasks. */
   public void open() {
     open = true;
     runAll();
   }
 
-  /** Run something when clients are answered; at once if they are. */
+  /** Runs a task when the gate opens, or immediately if it is open. */
   void whenOpen(Runnable task) {
     waiting.add(task);
     if (open) {
-      runAll(); // it may have opened between the caller's look and ours
+      runAll(); // The gate may have opened after the caller checked it.
     }
   }
 

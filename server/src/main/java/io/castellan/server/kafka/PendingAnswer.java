@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answer that a connection waits for. Encoded by the thread that completes it, so that a lane's
- * work is not added to the event loop's; sent by the connection in its turn.
+ * The responder for a request that arrived on a connection. The completing thread encodes the
+ * response, which keeps that work off the event loop, and the connection sends it in request order.
  */
 final class PendingAnswer<R extends Record> implements Answer<R> {
   private static final Logger log = LoggerFactory.getLogger(PendingAnswer.class);
@@ -31,8 +31,10 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
   private final AtomicBoolean completed = new AtomicBoolean();
 
   /**
-   * @param times where to put how long it took
-   * @param hold lets the client wait for so many milliseconds; called on any thread
+   * Creates the responder for one request.
+   *
+   * @param latency records the request latency
+   * @param throttler throttles the client for the given milliseconds; called on any thread
    */
   PendingAnswer(
       RequestContext context,
@@ -71,9 +73,11 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
       reject(e);
       return;
     } catch (RuntimeException | OutOfMemoryError cannotBeWritten) {
-      // Too little direct memory for this answer costs one connection, not the lane that gave it.
+      // Running out of direct memory must close only this connection and not stop the calling lane.
       log.error(
-          "answer cannot be written, connection closed request=[{}]", context, cannotBeWritten);
+          "Failed to encode the response, closing the connection request=[{}]",
+          context,
+          cannotBeWritten);
       complete(reply::close);
       return;
     }
@@ -82,14 +86,18 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
     }
   }
 
-  /** A response that turns out to be large is encoded again, into memory that is accounted for. */
+  /**
+   * Encodes a response. One that turns out to be large is encoded again into memory that is
+   * accounted for.
+   */
   private OutboundFrame encode(R response) throws RequestRejectedException {
     ApiKey api = context.api();
     if (api == ApiKey.FETCH
         || api == ApiKey.SHARE_FETCH
         || api == ApiKey.PRODUCE
         || RequestLimits.isControlPlane(api)) {
-      // These report what has been done or hold records, and are linear in their requests.
+      // These responses report completed work or carry records, and their size is linear in the
+      // request size.
       return encode(response, allocator, Integer.MAX_VALUE);
     }
     RequestLimits limits = RequestLimits.get();
@@ -132,7 +140,7 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
   @Override
   public void close(String why) {
     if (complete(reply::close)) {
-      log.warn("connection closed request=[{}] reason={}", context, why);
+      log.warn("Closing connection without a response request=[{}] reason={}", context, why);
     }
   }
 
@@ -145,7 +153,7 @@ final class PendingAnswer<R extends Record> implements Answer<R> {
     how.run();
     int throttleMs = context.throttleMs();
     if (throttleMs > 0) {
-      hold.accept(throttleMs); // KIP-219: the answer is not kept back, but the next request waits
+      hold.accept(throttleMs); // KIP-219: send the response now and delay the next request.
     }
     return true;
   }

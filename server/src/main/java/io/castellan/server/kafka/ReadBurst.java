@@ -5,18 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The requests that one read of a connection brings. What they put into the queues of lanes is
- * handed over together, at the burst's end: a lane finds all of it, and can write it at once. Owned
- * by the connection's event loop.
+ * Batches the lane tasks created by the requests of one socket read. The lanes are woken at the end
+ * of the read, so each can handle all of its tasks with one write. Owned by the connection's event
+ * loop.
  *
- * <p>An idle lane is not even woken: the event loop holds it and runs the tasks itself, so that a
- * request is answered without a change of threads. Not so when there are many, which two threads
- * have done sooner, nor when the one that brings them says that they may take long.
+ * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. It does
+ * not when there are many tasks, which two threads finish sooner, or when the caller says that a
+ * task may be slow.
  */
 public final class ReadBurst {
   /**
-   * After so many tasks the lanes are woken though the burst goes on: then they have enough to
-   * write at once, and the event loop can read on meanwhile.
+   * Number of tasks after which the lanes are woken before the read ends. They then have a large
+   * enough batch, and the event loop can keep reading.
    */
   private static final int MAX_WAITING = 16;
 
@@ -25,12 +25,12 @@ public final class ReadBurst {
   private boolean here;
   private int waiting;
 
-  /** A request has been read, and {@link #end} will follow. */
+  /** Marks the start of a read. {@link #end} must follow. */
   void begin() {
     reading = true;
   }
 
-  /** The connection has nothing more to read as of now: see to it that the tasks run. */
+  /** Marks the end of the read and runs or wakes the lanes that have tasks. */
   void end() {
     reading = false;
     for (int i = 0; i < lanes.size(); i++) {
@@ -45,9 +45,9 @@ public final class ReadBurst {
   }
 
   /**
-   * Run a task on a lane. On the event loop.
+   * Submits a task to a lane. Must be called on the event loop.
    *
-   * @param mayRunHere whether an event loop, this or another, may hold the lane for it
+   * @param mayRunInline whether any event loop may run the task itself
    */
   public void execute(Lane lane, Runnable task, boolean mayRunHere) {
     if (mayRunHere) {
@@ -66,7 +66,7 @@ public final class ReadBurst {
     if (++waiting >= MAX_WAITING) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      waiting = 1; // and the rest is not run here
+      waiting = 1; // The rest of this read is not run inline.
       here = false;
     }
   }

@@ -3,8 +3,8 @@ package io.castellan.server.kafka;
 import io.castellan.server.net.ReplyQueue;
 
 /**
- * Why a connection is not read from at the moment: there may be several reasons, and it goes on
- * when the last is gone. Owned by the connection's event loop.
+ * Counts the reasons for which reading from a connection is paused, and resumes reading when none
+ * is left. Owned by the connection's event loop.
  */
 final class ReadingPauses {
   private final ReplyQueue replies;
@@ -14,13 +14,12 @@ final class ReadingPauses {
     this.replies = replies;
   }
 
-  /** There is one more reason. */
   void begin() {
     reasons++;
     replies.pause(true);
   }
 
-  /** There is one less. */
+  /** Ends one pause. Reading resumes if it was the last. */
   void end() {
     reasons--;
     replies.pause(reasons > 0);

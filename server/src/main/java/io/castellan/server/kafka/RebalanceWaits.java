@@ -32,7 +32,10 @@ final class RebalanceWaits {
 
   private final Codecs codecs;
 
-  /** The latest requests, which include all unanswered ones; a reply ignores a second response. */
+  /**
+   * The most recent requests, which include all outstanding ones. A reply ignores a second
+   * response.
+   */
   private final ArrayDeque<Wait> latest = new ArrayDeque<>(0);
 
   private boolean inputClosed;
@@ -41,7 +44,9 @@ final class RebalanceWaits {
     this.codecs = codecs;
   }
 
-  /** A request is about to be handled; all but JoinGroup and SyncGroup are ignored. */
+  /**
+   * Tracks a JoinGroup or SyncGroup request that is about to be handled, and ignores all others.
+   */
   void onRequest(Channel channel, RequestHeader header, Record request, Reply reply) {
     if (header.apiKey() != ApiKey.JOIN_GROUP && header.apiKey() != ApiKey.SYNC_GROUP) {
       return;

@@ -4,16 +4,14 @@ import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.server.kafka.quota.ClientQuotas;
 
 /**
- * What the connections of all listeners share.
+ * State shared by the connections of all listeners.
  *
- * @param limits how many there may be
- * @param budget how much they may bring
- * @param unfinished what they have begun to send
- * @param clients who they are
- * @param advertised whether they find the way
- * @param opening whether clients are answered yet
- * @param authorizer what they may do
- * @param quotas how much
+ * @param limits limits the number of connections
+ * @param budget limits queued Produce requests
+ * @param partialFrames limits the memory of partially received requests
+ * @param clients counts connections by client software
+ * @param advertisedChecker detects unreachable advertised listeners
+ * @param startupGate holds back clients until the broker is ready
  */
 public record Reception(
     ConnectionLimits limits,
@@ -24,12 +22,12 @@ public record Reception(
     Opening opening,
     Authorizer authorizer,
     ClientQuotas quotas) {
-  /** One without limits. */
+  /** Returns a context without limits. */
   public static Reception unlimited() {
     return of(ConnectionLimits.none(), RequestBudget.unbounded(), UnfinishedFrames.unbounded());
   }
 
-  /** One with these limits. */
+  /** Returns a context with these limits and no ACLs or client quotas. */
   public static Reception of(
       ConnectionLimits limits, RequestBudget budget, UnfinishedFrames unfinished) {
     return new Reception(

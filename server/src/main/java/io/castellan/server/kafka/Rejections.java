@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects a request that exceeds a limit: with {@code INVALID_REQUEST} where the response has an
- * error code for the whole request, else by closing the connection. A request that may succeed
- * later also closes it, since that is what every client retries after. Any thread.
+ * Rejects a request that exceeds a limit. Sends {@code INVALID_REQUEST} if the response has a
+ * top-level error code, and otherwise closes the connection. A retriable rejection also closes the
+ * connection, because every client retries after a disconnect. Thread-safe.
  */
 final class Rejections {
   private static final Logger log = LoggerFactory.getLogger(Rejections.class);
@@ -57,8 +57,11 @@ final class Rejections {
     return false;
   }
 
-  /** A response with the error and defaults otherwise; null if it has no top-level error code. */
-  @SuppressWarnings("unchecked") // the schema of a codec describes the codec's own type
+  /**
+   * Returns a response with the error and default values in all other fields, or null if it has no
+   * top-level error code.
+   */
+  @SuppressWarnings("unchecked") // A codec's schema describes the codec's own type.
   static <R extends Record> @Nullable R errorResponse(Codec<R> codec, @Nullable String message) {
     List<FieldSchema> fields = codec.schema().fields();
     if (fields.stream().noneMatch(field -> field.present() && field.name().equals("errorCode"))) {
@@ -82,7 +85,10 @@ final class Rejections {
     }
   }
 
-  /** A string may default to null although its older versions cannot carry null. */
+  /**
+   * Returns a field's default value. A null string default becomes empty in versions where the
+   * field is not nullable.
+   */
   private static @Nullable Object defaultOf(FieldSchema field) {
     boolean needsText =
         field.present() && !field.nullable() && field.type() == FieldType.Scalar.STRING;

@@ -13,19 +13,19 @@ import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 
 /**
- * Some requests name a group once, and the broker builds a key from its id for each partition. A
- * long id then multiplies the request's size, which the limits of decoding do not see.
+ * Estimates the memory taken by copies of a long group ID. Some requests carry the ID once, but the
+ * broker builds a key from it for each partition, which the decoding limits do not account for.
  */
 final class RepeatedGroupIds {
-  /** With fewer entries even the longest id is harmless. */
+  /** Below this number of entries, even the longest group ID is harmless. */
   private static final int MIN_ENTRIES = 64;
 
-  /** So many characters of an id are part of {@link RequestLimits#BYTES_PER_ENTRY}. */
+  /** The group ID length that {@link RequestLimits#BYTES_PER_ENTRY} already covers. */
   private static final int USUAL_LENGTH = 64;
 
   private RepeatedGroupIds() {}
 
-  /** The bytes that the copies of an unusually long group id take. */
+  /** Returns the extra bytes taken by the copies of an unusually long group ID. */
   static long bytes(Record request, int entries) {
     return entries < MIN_ENTRIES ? 0 : (long) entries * Math.max(0, length(request) - USUAL_LENGTH);
   }

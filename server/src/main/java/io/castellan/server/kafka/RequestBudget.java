@@ -5,14 +5,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How many produce requests may wait to be written, over all connections, and how large they may be
- * together ({@code queued.max.requests}, {@code queued.max.request.bytes}). Any thread.
+ * Limits the number and total size of Produce requests waiting to be written, across all
+ * connections ({@code queued.max.requests}, {@code queued.max.request.bytes}). Thread-safe.
  *
- * <p>Stock bounds the queue before its request threads. Here there is none: what can pile up are
- * records on their way to a disk, so these are counted, until their bytes are let go of. When the
- * budget is spent, each connection that brings more is not read from until there is room: a request
- * that was read is served, and whoever only consumes, or follows, is not held up by those who
- * produce. So at most what one read brings stands beyond the budget for each connection.
+ * <p>Apache Kafka bounds the queue in front of its request handler threads. Castellan has no such
+ * queue: only records waiting for the disk can pile up, so those are counted until their buffers
+ * are released. While the budget is exhausted, reading pauses on each connection that sends another
+ * Produce request. Requests already read are still served, and consumers and followers are not
+ * delayed by producers. Each connection can exceed the budget by at most one read.
  */
 public final class RequestBudget {
   private final int maxRequests;
@@ -22,22 +22,24 @@ public final class RequestBudget {
   private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param maxBytes 0 or less for no bound
+   * Creates a budget.
+   *
+   * @param maxBytes 0 or less for no byte limit
    */
   public RequestBudget(int maxRequests, long maxBytes) {
     this.maxRequests = maxRequests;
     this.maxBytes = maxBytes <= 0 ? Long.MAX_VALUE : maxBytes;
   }
 
-  /** A budget that is never spent. */
+  /** Returns a budget without limits. */
   public static RequestBudget unbounded() {
     return new RequestBudget(Integer.MAX_VALUE, 0);
   }
 
   /**
-   * Count a request until {@link #release}.
+   * Counts a request until {@link #release}.
    *
-   * @return whether the budget is spent
+   * @return whether the budget is now exhausted
    */
   boolean hold(int requestBytes) {
     requests.incrementAndGet();
@@ -45,7 +47,7 @@ public final class RequestBudget {
     return isSpent();
   }
 
-  /** The bytes of a counted request are let go of. */
+  /** Stops counting a request whose buffer has been released. */
   void release(int requestBytes) {
     requests.decrementAndGet();
     bytes.addAndGet(-requestBytes);
@@ -54,10 +56,10 @@ public final class RequestBudget {
     }
   }
 
-  /** Run a task, on any thread, when the budget is not spent any more; at once if it is not. */
+  /** Runs a task, on any thread, as soon as the budget is no longer exhausted. */
   void whenThereIsRoom(Runnable task) {
     waiting.add(task);
-    // The last request may have been released before we stood in the queue.
+    // The last request may have been released before the task was queued.
     callThoseThatWait();
   }
 

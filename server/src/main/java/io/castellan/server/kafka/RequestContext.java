@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who asks, how, and through which door; and the lifetime of the bytes that the request was decoded
- * from. Immutable but for the frame, which is released once.
+ * The header, principal and connection of one request, and the owner of the frame that it was
+ * decoded from. The frame is released exactly once.
  */
 public final class RequestContext {
   private final RequestHeader header;
@@ -37,27 +37,23 @@ public final class RequestContext {
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
 
-  /** An estimate of the heap that the decoded request takes. Set before a handler sees it. */
+  /** Estimated heap size of the decoded request. Set before a handler sees the request. */
   private long decodedBytes;
 
   private boolean heldAsLarge;
   private volatile boolean repeatsResults;
 
-  /** The limit that makes the client wait; of no meaning while none does. */
+  /** The quota that throttles the client. Meaningless while the throttle time is 0. */
   private volatile QuotaKey heldBy = QuotaKey.REQUEST_PERCENTAGE;
 
   private volatile boolean exempt;
   private ClientSoftware software = ClientSoftware.UNKNOWN;
 
   /**
-   * @param header as it was read
-   * @param authentication the connection's
-   * @param reception decides what the client may do, and how much
-   * @param eventLoop the connection's
-   * @param closeHooks the connection's
-   * @param burst the connection's
-   * @param frame the bytes of the request, whose release becomes this context's
-   * @param budget where the frame is counted while it is held; null when it is not
+   * Creates the context of a request that was read from a connection.
+   *
+   * @param frame the request bytes; this context takes ownership of them
+   * @param budget the budget that the frame counts against until it is released, or null
    */
   public RequestContext(
       RequestHeader header,
@@ -81,7 +77,7 @@ public final class RequestContext {
     this.budget = budget;
   }
 
-  /** A context without a frame, for requests that did not come in one. */
+  /** Creates a context for a request that did not arrive in a frame. */
   public static RequestContext withoutFrame(
       RequestHeader header, ConnectionIdentity connection, EventLoop eventLoop) {
     return new RequestContext(
@@ -96,9 +92,9 @@ public final class RequestContext {
   }
 
   /**
-   * Decodes the frame within the {@link RequestLimits}. On the event loop, once.
+   * Decodes the frame within the {@link RequestLimits}. Called once, on the event loop.
    *
-   * @throws RequestRejectedException if the request exceeds one
+   * @throws RequestRejectedException if the request exceeds a limit
    */
   <Q extends Record> Q decode(Codec<Q> codec) throws RequestRejectedException {
     RequestLimits limits = RequestLimits.get();
@@ -121,90 +117,92 @@ public final class RequestContext {
     return request;
   }
 
-  /** A fetch that waits keeps only its distinct, existing partitions. */
+  /**
+   * Returns whether the decoded request counts as held until its response. A delayed fetch keeps
+   * only its distinct, existing partitions.
+   */
   private static boolean isHeldUntilAnswered(ApiKey api) {
     return api != ApiKey.FETCH && !RequestLimits.isControlPlane(api);
   }
 
   /**
-   * The response repeats results for entries that the request repeats. Its size is then limited in
-   * proportion to the request, since encoding it occupies the thread of a coordinator or a log.
+   * Notes that the response repeats results for duplicate request entries. Its size is then limited
+   * in proportion to the request, because encoding it occupies a coordinator or log thread.
    */
   public void onRepeatedResults() {
     repeatsResults = true;
   }
 
-  /** See {@link #onRepeatedResults}. */
+  /** Returns the response size limit that {@link #onRepeatedResults} imposes. */
   int maxBytesWithRepeats() {
     return repeatsResults
         ? (int) Math.min(LargeMessages.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE)
         : Integer.MAX_VALUE;
   }
 
-  /** The memory that the request stands for in its connection's backlog, once it is decoded. */
+  /** Returns the memory that the decoded request counts for in its connection's backlog. */
   int weightBytes() {
     return (int) Math.min(Math.max(frameBytes, decodedBytes), Integer.MAX_VALUE);
   }
 
-  /** The API that is called. */
   public ApiKey api() {
     return header.apiKey();
   }
 
-  /** The version of the request, which is also the answer's. */
+  /** Returns the API version of the request and its response. */
   public short version() {
     return header.apiVersion();
   }
 
-  /** The header as it was read. */
   public RequestHeader header() {
     return header;
   }
 
-  /** The client's name for itself; empty when it gave none. */
+  /** Returns the client ID, or an empty string if the header has none. */
   public String clientId() {
     String clientId = header.clientId();
     return clientId == null ? "" : clientId;
   }
 
-  /** The connection that it came through. */
   public ConnectionIdentity connection() {
     return connection;
   }
 
-  /** Who asks. */
   public Principal principal() {
     return connection.principal();
   }
 
-  /** Whether who asks may do something to a resource. */
+  /** Returns whether the caller may perform the operation on the resource. A denial is logged. */
   public boolean may(Operation operation, ResourceType type, String name) {
     return authorizer.allows(connection, api(), operation, type, name);
   }
 
-  /** Whether who asks may do something with a topic. */
+  /** Returns whether the caller may perform the operation on the topic. */
   public boolean mayWithTopic(Operation operation, String topic) {
     return authorizer.allows(connection, api(), operation, ResourceType.TOPIC, topic);
   }
 
-  /** Whether who asks may do something with a consumer group. */
+  /** Returns whether the caller may perform the operation on the group. */
   public boolean mayWithGroup(Operation operation, String group) {
     return authorizer.allows(connection, api(), operation, ResourceType.GROUP, group);
   }
 
-  /** Whether who asks may do something with a producer's transactional id. */
+  /** Returns whether the caller may perform the operation on the transactional ID. */
   public boolean mayWithTransaction(Operation operation, String transactionalId) {
     return authorizer.allows(
         connection, api(), operation, ResourceType.TRANSACTIONAL_ID, transactionalId);
   }
 
-  /** Whether who asks may do something that concerns the whole cluster. */
+  /** Returns whether the caller may perform the operation on the cluster. */
   public boolean mayInCluster(Operation operation) {
     return authorizer.allows(
         connection, api(), operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
-  /** Whether who asks may see a resource that he has not asked for by its name. */
+  /**
+   * Returns whether the caller has DESCRIBE on a resource, without logging a denial. Used to filter
+   * listings.
+   */
   public boolean sees(ResourceType type, String name) {
     return authorizer.grants(connection, Operation.DESCRIBE, type, name);
   }
@@ -222,27 +220,27 @@ public final class RequestContext {
     return mayQuietly(operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
-  /** Decides what who asks may do. */
   public Authorizer authorizer() {
     return authorizer;
   }
 
   /**
-   * The client has used some of what it may use; if it was too much, it waits after the answer. Any
-   * thread.
+   * Records usage against a quota. If the quota is exceeded, the client is throttled after the
+   * response. Thread-safe.
    *
-   * @return how long, in milliseconds
+   * @return the throttle time in milliseconds
    */
   public int charge(QuotaKey key, double amount) {
     int waitMs = quotas.use(key, principal().name(), clientId(), amount);
-    if (waitMs > throttleMs) { // not written in vain: another thread may charge for something else
+    if (waitMs > throttleMs) {
+      // Write only if higher: another thread may record usage for a different quota.
       heldBy = key;
       throttleMs = waitMs;
     }
     return waitMs;
   }
 
-  /** What the client runs on, as far as that is known. On the event loop. */
+  /** Returns the client software, if known. Must be called on the event loop. */
   public ClientSoftware software() {
     return software;
   }
@@ -251,12 +249,11 @@ public final class RequestContext {
     software = known;
   }
 
-  /** The limits that the client is held to. */
   public ClientQuotas quotas() {
     return quotas;
   }
 
-  /** It is another broker that asks, which no limit may hold back. */
+  /** Exempts this request from throttling because it comes from another broker. */
   public void exempt() {
     exempt = true;
   }
@@ -265,54 +262,54 @@ public final class RequestContext {
     return exempt;
   }
 
-  /** How long the client waits after the answer, in milliseconds. */
+  /** Returns how long the client is throttled after the response. */
   int throttleMs() {
     return exempt ? 0 : throttleMs;
   }
 
-  /** The limit that it waits for. */
+  /** Returns the quota that caused the throttling. */
   QuotaKey heldBy() {
     return heldBy;
   }
 
-  /** The bytes of the request. */
+  /** Returns the size of the request frame. */
   public int requestBytes() {
     return frameBytes;
   }
 
-  /** The peer's address. */
   public InetSocketAddress remoteAddress() {
     return connection.remoteAddress();
   }
 
-  /** The name of the listener that the request came through. */
   public String listenerName() {
     return connection.listenerName();
   }
 
-  /** The event loop that calls handlers for this connection. */
+  /** Returns the event loop that calls handlers for this connection. */
   public EventLoop eventLoop() {
     return eventLoop;
   }
 
-  /** How far the connection's client has proved who it is by now. On the event loop. */
+  /** Returns the connection's current authentication state. Use it only on the event loop. */
   public Authentication authentication() {
     return authentication;
   }
 
-  /** What is run when the connection closes. On the event loop. */
+  /** Returns the connection's close hooks. Use them only on the event loop. */
   public CloseHooks closeHooks() {
     return closeHooks;
   }
 
-  /** The requests that were read together with this one. On the event loop. */
+  /**
+   * Returns the batcher for lane tasks of the current socket read. Use it only on the event loop.
+   */
   public ReadBurst burst() {
     return burst;
   }
 
   /**
-   * Release the request's frame before the answer: for a request that waits and needs its bytes no
-   * more. From any thread; a second call does nothing.
+   * Releases the request's frame before the response, for a delayed request that no longer needs
+   * its bytes. Thread-safe and idempotent.
    */
   public void releaseFrame() {
     if (frameReleased.compareAndSet(false, true)) {
@@ -326,7 +323,10 @@ public final class RequestContext {
     }
   }
 
-  /** One line for logs: {@code Fetch v12 client=app-1 peer=10.1.2.3:51234 listener=PLAINTEXT}. */
+  /**
+   * Formats the request for logs: {@code Fetch v12 client=app-1 peer=10.1.2.3:51234
+   * listener=PLAINTEXT}.
+   */
   @Override
   public String toString() {
     return api().displayName()

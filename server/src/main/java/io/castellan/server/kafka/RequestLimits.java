@@ -8,18 +8,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one request may cost. The defaults follow the size of the heap, which all brokers of a
- * process share, and system properties override them. Apache Kafka has only {@code
- * socket.request.max.bytes}, but there the heap is not also ZooKeeper's.
+ * Limits the memory and work that one request may cost. The defaults scale with the heap, which all
+ * brokers of a process share, and system properties override them. Apache Kafka has only {@code
+ * socket.request.max.bytes}, but it does not share its heap with ZooKeeper.
  *
- * @param client the limits of decoding a client's request
- * @param controller the limits of decoding a request between the controller and a broker, which may
- *     name every partition of the cluster with its replicas; never below the default
+ * @param client the decoding limits for client requests
+ * @param controller the decoding limits for requests between the controller and a broker, which may
+ *     list every partition of the cluster with its replicas; never below the default
  * @param maxChanges how many resources one request may create or alter in ZooKeeper
  * @param maxNewPartitions how many partitions one request may create
- * @param maxResponseBytes the size of a response, without records
- * @param maxHeldBytes the memory of all large requests in flight; separately, that of all large
- *     responses that clients have not read, and that of group members' large metadata
+ * @param maxResponseBytes the maximum size of a response, excluding records
+ * @param maxHeldBytes the memory limit that applies separately to all large requests in flight, all
+ *     large unread responses, and large group member metadata
  */
 public record RequestLimits(
     ReadLimits client,
@@ -38,25 +38,27 @@ public record RequestLimits(
   private static final String CHANGES = "castellan.request.max.changes";
   private static final String NEW_PARTITIONS = "castellan.request.max.new.partitions";
 
-  /** Handlers run on event loops, so time bounds the entries where memory does not. */
+  /**
+   * Caps the default on large heaps, because handlers run on event loops and each entry takes time.
+   */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
-  /** As many as a KRaft controller changes for one request. */
+  /** Matches the number of records that a KRaft controller allows one request to change. */
   private static final int DEFAULT_CHANGES = 10_000;
 
-  /** An estimate of the heap that an entry takes, decoded and with its part of the response. */
+  /** Estimated heap size of one decoded entry, including its part of the response. */
   static final int BYTES_PER_ENTRY = 256;
 
-  /** The heap that a new partition takes, with a margin; an empty one keeps about 5 KB. */
+  /** Estimated heap size of a new partition, with a safety margin. */
   private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
 
-  /** The part of the heap that one request's new partitions leave to everything else. */
+  /** Heap that is set aside for everything else when the limit on new partitions is derived. */
   private static final long RESERVED_BYTES = 64 << 20;
 
   private static volatile @Nullable RequestLimits current;
 
   /**
-   * The limits of this process.
+   * Returns the limits of this process.
    *
    * @throws ConfigException if a system property is not a positive number
    */
@@ -97,7 +99,10 @@ public record RequestLimits(
     return isControlPlane(api) ? controller : client;
   }
 
-  /** Whether the cluster's state depends on the API, so that no client's load may crowd it out. */
+  /**
+   * Returns whether the cluster's state depends on the API, in which case client load must not
+   * starve it.
+   */
   static boolean isControlPlane(ApiKey api) {
     return switch (api) {
       case LEADER_AND_ISR, STOP_REPLICA, UPDATE_METADATA, ALTER_PARTITION, CONTROLLED_SHUTDOWN ->
@@ -106,26 +111,29 @@ public record RequestLimits(
     };
   }
 
-  /** The error message for a request that changes so many resources; null if that is allowed. */
+  /** Returns an error message if a request changes too many resources, or null. */
   public @Nullable String checkChanges(int count) {
     return count <= maxChanges ? null : exceeded("changes", maxChanges, "resources", CHANGES);
   }
 
-  /** The error message for a request that creates so many partitions; null if that is allowed. */
+  /** Returns an error message if a request creates too many partitions, or null. */
   public @Nullable String checkNewPartitions(long count) {
     return count <= maxNewPartitions
         ? null
         : exceeded("creates", maxNewPartitions, "partitions", NEW_PARTITIONS);
   }
 
-  /** The error message for a request that could not be decoded within the limits. */
+  /** Returns the error message for a request that exceeded a decoding limit. */
   static String describe(LimitExceededException e) {
     return e.limit() == LimitExceededException.Limit.ENTRIES
         ? exceeded("has", e.max(), "entries", ENTRIES)
         : exceeded("has", e.max(), "bytes in strings and byte fields", FIELD_BYTES);
   }
 
-  /** The error message for a request that is too large by {@link RepeatedGroupIds}. */
+  /**
+   * Returns the error message for a request that is too large according to {@link
+   * RepeatedGroupIds}.
+   */
   String groupIdTooOften() {
     return exceeded(
         "has",
@@ -134,19 +142,21 @@ public record RequestLimits(
         FIELD_BYTES);
   }
 
-  /** The error message for a request whose response is too large. */
   String responseTooLarge() {
     return exceeded("needs a response of", maxResponseBytes, "bytes", RESPONSE_BYTES);
   }
 
-  /** The error message for a response above {@link RequestContext#maxBytesWithRepeats}. */
+  /** Returns the error message for a response above {@link RequestContext#maxBytesWithRepeats}. */
   static String tooManyRepeats(int maxBytes) {
     return "The request repeats entries and needs a response of more than "
         + maxBytes
         + " bytes. Name each entry once.";
   }
 
-  /** The error message for a large request or response that others leave no memory for. */
+  /**
+   * Returns the error message for a large request or response when others have used up the shared
+   * memory.
+   */
   String tooMuchHeld(String what) {
     return "Large "
         + what

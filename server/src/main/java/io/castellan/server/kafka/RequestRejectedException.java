@@ -1,6 +1,9 @@
 package io.castellan.server.kafka;
 
-/** A request exceeds one of the {@link RequestLimits}. The message names the limit and a remedy. */
+/**
+ * Thrown when a request exceeds one of the {@link RequestLimits}. The message names the limit and a
+ * remedy.
+ */
 final class RequestRejectedException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -11,7 +14,9 @@ final class RequestRejectedException extends Exception {
     this.retriable = retriable;
   }
 
-  /** Whether the same request may succeed later, when others hold less memory. */
+  /**
+   * Returns whether the same request may succeed later, once other requests have released memory.
+   */
   boolean isRetriable() {
     return retriable;
   }

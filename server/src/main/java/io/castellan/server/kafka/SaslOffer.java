@@ -7,13 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways in which clients of a listener may prove who they are. Immutable; for any thread.
+ * The SASL mechanisms and limits of one listener. Immutable.
  *
- * @param mechanisms in the order in which they are told
- * @param maxSessionMs how long a proof holds, by mechanism; 0, or none, for as long as what proved
- *     it
- * @param failureDelayMs how long who has failed waits for the answer
- * @param maxTokenBytes the longest message of a mechanism
+ * @param mechanisms the enabled mechanisms, in the order in which they are listed to clients
+ * @param maxSessionMs the maximum session lifetime per mechanism; if 0 or absent, the session lasts
+ *     as long as the credential
+ * @param failureDelayMs how long the response to a failed authentication is delayed
+ * @param maxTokenBytes the maximum size of a SASL message
  */
 public record SaslOffer(
     List<SaslMechanism> mechanisms,
@@ -21,18 +21,20 @@ public record SaslOffer(
     int failureDelayMs,
     int maxTokenBytes) {
 
-  /** The names of the mechanisms. */
   public List<String> names() {
     return mechanisms.stream().map(SaslMechanism::name).toList();
   }
 
-  /** How long what a client has proved holds from now on; the largest number for ever. */
+  /**
+   * Returns the session lifetime for a completed exchange, or {@code Long.MAX_VALUE} if it does not
+   * expire.
+   */
   long sessionMs(SaslMechanism mechanism, SaslExchange proof) {
     long maxMs = maxSessionMs.getOrDefault(mechanism.name(), 0L);
     return maxMs > 0 ? Math.min(maxMs, proof.lifetimeMs()) : proof.lifetimeMs();
   }
 
-  /** The mechanism of that name, or null. */
+  /** Returns the mechanism with this name, or null. */
   @Nullable SaslMechanism find(String name) {
     for (SaslMechanism mechanism : mechanisms) {
       if (mechanism.name().equals(name)) {

@@ -5,13 +5,13 @@ import java.lang.reflect.RecordComponent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes into an answer how long its client has to wait. Nearly every response has a field for it,
- * which handlers leave at 0; a client is made to wait seldom enough for reflection.
+ * Sets {@code throttleTimeMs} in a response. Nearly every response has this field, and handlers
+ * leave it at 0. Throttling is rare enough that reflection is acceptable.
  */
 final class ToldThrottle {
   private static final String FIELD = "throttleTimeMs";
 
-  /** Takes copies of one class of records; null for those that have no such field. */
+  /** Caches a copier per response class, or null if the class has no throttle time field. */
   private static final ClassValue<@Nullable Copier> COPIERS =
       new ClassValue<>() {
         @Override
@@ -32,7 +32,7 @@ final class ToldThrottle {
       try {
         return field < 0 ? null : new Copier(type.getDeclaredConstructor(types), components, field);
       } catch (NoSuchMethodException impossible) {
-        throw new IllegalStateException(type + ": record without its constructor", impossible);
+        throw new IllegalStateException(type + " has no canonical constructor", impossible);
       }
     }
 
@@ -44,15 +44,19 @@ final class ToldThrottle {
         }
         return constructor.newInstance(values);
       } catch (ReflectiveOperationException impossible) {
-        throw new IllegalStateException(response.getClass() + ": not copied", impossible);
+        throw new IllegalStateException(
+            response.getClass() + " could not be copied to set the throttle time", impossible);
       }
     }
   }
 
   private ToldThrottle() {}
 
-  /** The same response, telling of the wait if it can; buffers are shared. */
-  @SuppressWarnings("unchecked") // a copy is of the class of what it copies
+  /**
+   * Returns a copy of the response with the throttle time set, or the response itself if it has no
+   * such field. Buffers are shared.
+   */
+  @SuppressWarnings("unchecked") // A copy has the same class as its source.
   static <R extends Record> R in(R response, int throttleMs) {
     Copier copier = COPIERS.get(response.getClass());
     return copier == null ? response : (R) copier.copy(response, throttleMs);

@@ -6,28 +6,23 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * One partition of one topic, by name.
- *
- * @param topic the topic's name
- * @param partition the partition's number, from 0
- */
+/** Identifies a partition by topic name and partition index. */
 public record TopicPartition(String topic, int partition) implements Comparable<TopicPartition> {
 
-  /** Orders by topic, then by number. */
+  /** Orders by topic, then by partition index. */
   @Override
   public int compareTo(TopicPartition other) {
     int byTopic = topic.compareTo(other.topic);
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  /** By hand: what the compiler makes for a record takes many calls to become fast. */
+  /** Avoids the generated record method, which is slow until the JIT has compiled it. */
   @Override
   public int hashCode() {
     return 31 * topic.hashCode() + partition;
   }
 
-  /** By hand as well. */
+  /** Avoids the generated record method for the same reason as {@link #hashCode}. */
   @Override
   public boolean equals(Object other) {
     return other instanceof TopicPartition that
@@ -35,7 +30,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
         && topic.equals(that.topic);
   }
 
-  /** The numbers of partitions by their topics, these in order. */
+  /** Groups partition indexes by topic, with the topics sorted by name. */
   public static SortedMap<String, List<Integer>> byTopic(Collection<TopicPartition> partitions) {
     SortedMap<String, List<Integer>> byTopic = new TreeMap<>();
     for (TopicPartition each : partitions) {
@@ -44,7 +39,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic;
   }
 
-  /** {@code topic-3}: the name of the partition's directory on disk. */
+  /** Returns {@code topic-3}, which is also the name of the partition's log directory. */
   @Override
   public String toString() {
     return topic + "-" + partition;

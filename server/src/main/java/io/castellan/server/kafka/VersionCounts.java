@@ -2,7 +2,7 @@ package io.castellan.server.kafka;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** How many requests of an API there were in each version. Any thread. */
+/** Counts the requests of one API per version. Thread-safe. */
 public final class VersionCounts {
   private final int minVersion;
   private final LongAdder[] counts;

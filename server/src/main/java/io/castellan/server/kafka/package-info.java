@@ -1,18 +1,18 @@
 /**
- * The broker's front door: listeners, connections, and the table that leads a request to its
+ * The broker's network layer: listeners, connections, and the table that maps each API to its
  * handler.
  *
- * <p>Everything else of the broker world may import this package; it imports none of it. What puts
- * the broker together is in {@code kafka.broker}, so that no cycle arises.
+ * <p>Every other broker package may import this one. The broker is assembled in {@code
+ * kafka.broker}, which avoids a dependency cycle.
  *
- * <p>What looks wrong and is right: requests of one connection are not held back until the one
- * before is answered, as stock does. Two requests that must not overtake each other meet on the
- * same lane, which keeps their order; the answers are put in order by the reply queue; and {@code
- * MAX_OUTSTANDING} bounds how many requests of a connection are in memory. An answer is encoded by
- * the thread that completes it, not by the event loop, which would make the busiest thread do it.
+ * <p>Unlike Apache Kafka, a connection does not wait for one response before it dispatches the next
+ * request. Requests that must stay in order run on the same lane, the reply queue puts the
+ * responses in request order, and {@code MAX_OUTSTANDING} bounds the requests that a connection
+ * holds in memory. A response is encoded by the thread that completes it, which keeps that work off
+ * the event loop, the busiest thread.
  *
- * <p>Beyond {@code max.connections} a connection is closed with one line, where stock leaves it in
- * the backlog: a client then hears at once what is wrong.
+ * <p>Connections beyond {@code max.connections} wait in the accept backlog, as in Apache Kafka, and
+ * a warning is logged.
  */
 @NullMarked
 package io.castellan.server.kafka;

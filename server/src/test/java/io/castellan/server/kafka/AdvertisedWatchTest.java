@@ -32,19 +32,20 @@ class AdvertisedWatchTest {
   }
 
   @Test
-  void saysAtOnceThatLocalhostIsToldToAnotherMachine() throws Exception {
+  void warnsImmediatelyWhenLoopbackIsAdvertisedToRemoteClient() throws Exception {
     watch.onAdvertised("PLAINTEXT", "127.0.0.1", 9092);
     ask("10.0.0.7", "10.0.0.1", 9092);
     ask("10.0.0.7", "10.0.0.1", 9092);
     assertEquals(
         List.of(
-            "client at 10.0.0.7 came by 10.0.0.1:9092, is told 127.0.0.1:9092 (advertised.listeners"
-                + " of PLAINTEXT), which is the client's own machine there"),
+            "Client 10.0.0.7 connected through 10.0.0.1:9092 but was given 127.0.0.1:9092"
+                + " (advertised.listeners, listener PLAINTEXT), which is a loopback address. Set"
+                + " advertised.listeners to an address that remote clients can reach"),
         lines());
   }
 
   @Test
-  void saysOnceThatAMachineAsksInVain() throws Exception {
+  void warnsOnceWhenClientOnlySendsMetadataRequests() throws Exception {
     watch.onAdvertised("PLAINTEXT", "192.0.2.1", 9092);
     ask("10.0.0.7", "10.0.0.1", 9092);
     ask("10.0.0.7", "10.0.0.1", 9092);
@@ -52,16 +53,16 @@ class AdvertisedWatchTest {
     ask("10.0.0.7", "10.0.0.1", 9092);
     ask("10.0.0.7", "10.0.0.1", 9092);
     assertEquals(1, lines().size());
-    assertTrue(lines().get(0).contains("told 192.0.2.1:9092"), lines().get(0));
+    assertTrue(lines().get(0).contains("was given 192.0.2.1:9092"), lines().get(0));
   }
 
   @Test
-  void isSilentAboutClientsThatFindTheWay() throws Exception {
+  void doesNotWarnWhenClientsReachTheBroker() throws Exception {
     watch.onAdvertised("PLAINTEXT", "10.0.0.1", 9092);
     for (int i = 0; i < 5; i++) {
       ask("10.0.0.7", "10.0.0.1", 9092);
     }
-    watch.onAdvertised("PLAINTEXT", "192.0.2.1", 9092); // behind a proxy
+    watch.onAdvertised("PLAINTEXT", "192.0.2.1", 9092); // The broker is behind a proxy.
     ask("10.0.0.8", "10.0.0.1", 9092);
     watch.onServed(new InetSocketAddress(InetAddress.getByName("10.0.0.8"), 50_001));
     for (int i = 0; i < 5; i++) {
@@ -71,14 +72,14 @@ class AdvertisedWatchTest {
   }
 
   @Test
-  void localhostIsRightForThisMachine() throws Exception {
+  void doesNotWarnWhenLoopbackIsAdvertisedToLocalClient() throws Exception {
     watch.onAdvertised("PLAINTEXT", "127.0.0.1", 9092);
     ask("127.0.0.1", "127.0.0.1", 9092);
     assertEquals(List.of(), lines());
   }
 
   @Test
-  void namesAHostThatNobodyKnows() {
+  void warnsAboutUnresolvableAdvertisedHost() {
     watch.onAdvertised("PLAINTEXT", "no-such-host.invalid", 9092);
     assertTrue(lines().get(0).contains("PLAINTEXT://no-such-host.invalid:9092"), lines().get(0));
   }

@@ -23,7 +23,7 @@ class AuthenticationTest {
 
   private final AtomicLong nowMs = new AtomicLong(50_000);
 
-  /** Believes whoever says anything, for some time. */
+  /** Accepts any token and grants a session with the given lifetime. */
   private record Credulous(String name, long lifetimeMs) implements SaslMechanism {
     @Override
     public SaslExchange begin() {
@@ -81,7 +81,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void whoHasNotProvedWhoHeIsSendsNoLargeFrames() throws Exception {
+  void limitsFrameSizeBeforeAuthentication() throws Exception {
     Authentication client = of(Long.MAX_VALUE, Map.of());
     assertEquals(MAX_TOKEN, client.maxFrameBytes(MAX_REQUEST));
     client.choose("CREDULOUS", false);
@@ -90,23 +90,23 @@ class AuthenticationTest {
     assertEquals(MAX_REQUEST, client.maxFrameBytes(MAX_REQUEST));
   }
 
-  /** KAFKA-13848: a token that ends must not be good for as long as its holder stays. */
+  /** KAFKA-13848: a session must not outlive its token just because the client stays connected. */
   @Test
-  void aConnectionEndsWithTheTokenThatOpenedIt() throws Exception {
+  void sessionExpiresWithItsToken() throws Exception {
     Authentication client = of(1000, Map.of());
     prove(client);
     assertEquals(1000, client.lifetimeMs());
     nowMs.addAndGet(1000);
     assertNull(client.objection(ApiKey.METADATA));
     nowMs.addAndGet(1);
-    assertEquals("its authentication has run out", client.objection(ApiKey.METADATA));
+    assertEquals("SASL session expired", client.objection(ApiKey.METADATA));
     assertNull(client.objection(ApiKey.SASL_HANDSHAKE));
     prove(client);
     assertNull(client.objection(ApiKey.METADATA));
   }
 
   @Test
-  void aSessionEndsAtTheEarlierOfItsLimitAndItsProof() throws Exception {
+  void sessionLifetimeIsMinimumOfConfiguredLimitAndCredentialLifetime() throws Exception {
     assertSession(700, 1000, Map.of("CREDULOUS", 700L, "OTHER", 1L));
     assertSession(1000, 1000, Map.of("CREDULOUS", 7000L));
     assertSession(1000, 1000, Map.of("CREDULOUS", 0L));
@@ -121,7 +121,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aPasswordHoldsForEver() throws Exception {
+  void sessionWithoutLifetimeNeverExpires() throws Exception {
     Authentication client = of(Long.MAX_VALUE, Map.of("CREDULOUS", 0L));
     prove(client);
     assertEquals(0, client.lifetimeMs());

@@ -7,7 +7,7 @@ import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** What one class logs at INFO and above, until this is closed. */
+/** Captures the messages that one class logs at INFO and above until it is closed. */
 public final class CapturedLog implements AutoCloseable {
   private final Logger logger;
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
@@ -19,7 +19,7 @@ public final class CapturedLog implements AutoCloseable {
     logger.addAppender(appender);
   }
 
-  /** The messages so far. */
+  /** Returns the messages logged so far. */
   public List<String> lines() {
     return appender.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
   }

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 class ClientSoftwareTest {
   @Test
-  void takesClientsAtTheirWord() {
+  void usesReportedSoftwareNameAndVersion() {
     assertEquals(
         new ClientSoftware("apache-kafka-java", "3.4.1"),
         of(ApiKey.API_VERSIONS, 3, "x", "apache-kafka-java", "3.4.1"));
   }
 
   @Test
-  void guessesWhoDoesNotSay() {
+  void guessesSoftwareWhenNotReported() {
     assertEquals(
         new ClientSoftware("apache-kafka-java", "~2.0-2.3"),
         of(ApiKey.API_VERSIONS, 2, "producer-1", "", ""));
@@ -31,7 +31,7 @@ class ClientSoftwareTest {
   }
 
   @Test
-  void repeatsNoNonsense() {
+  void ignoresInvalidSoftwareNames() {
     assertEquals(
         new ClientSoftware("unknown", "~0.10"), of(ApiKey.API_VERSIONS, 3, "x", "evil\"name", "1"));
     assertEquals(
@@ -47,7 +47,7 @@ class ClientSoftwareTest {
   }
 
   @Test
-  void aVersionGuessedFromAClientIdIsShort() {
+  void truncatesVersionGuessedFromClientId() {
     RequestHeader header =
         new RequestHeader(ApiKey.METADATA, (short) 0, 1, "kafka-python-" + "1".repeat(30_000));
     assertEquals("~" + "1".repeat(32), ClientSoftware.of(header, header).version());

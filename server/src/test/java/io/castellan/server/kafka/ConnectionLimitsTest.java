@@ -22,7 +22,7 @@ class ConnectionLimitsTest {
   private final List<EmbeddedChannel> connections = new ArrayList<>();
 
   @Test
-  void theNextWaitsUntilOneGoes() {
+  void pausesAcceptingAtMaxConnectionsUntilOneCloses() {
     ConnectionLimits limits = limits(2, NO_LIMIT, Map.of(), null);
     AcceptGate door = limits.door("A", () -> opened.add("A"));
     assertEquals(0, accept(door));
@@ -34,7 +34,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void aListenerThatIsFullHoldsUpNoOther() {
+  void fullListenerDoesNotBlockOtherListeners() {
     ConnectionLimits limits = limits(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
     AcceptGate full = limits.door("A", () -> opened.add("A"));
     AcceptGate other = limits.door("B", () -> opened.add("B"));
@@ -47,7 +47,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void brokersReachEachOtherThoughClientsFillTheRest() {
+  void interBrokerListenerIsExemptFromMaxConnections() {
     ConnectionLimits limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
     AcceptGate clients = limits.door("CLIENTS", () -> opened.add("CLIENTS"));
     AcceptGate brokers = limits.door("BROKERS", () -> opened.add("BROKERS"));
@@ -56,7 +56,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void brokersReachEachOtherThoughClientsUseUpTheRate() {
+  void interBrokerListenerIsExemptFromCreationRate() {
     ConnectionLimits limits = limits(NO_LIMIT, 1, Map.of(), "BROKERS");
     AcceptGate clients = limits.door("CLIENTS", () -> {});
     AcceptGate brokers = limits.door("BROKERS", () -> {});
@@ -66,7 +66,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void whatIsNoListenerAnyMoreLeavesTheLastOneHeldBackAsAnyOther() {
+  void interBrokerListenerIsNotExemptWhenItIsTheOnlyListener() {
     ConnectionLimits limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
     AcceptGate clients = limits.door("CLIENTS", () -> opened.add("CLIENTS"));
     AcceptGate brokers = limits.door("BROKERS", () -> opened.add("BROKERS"));
@@ -75,12 +75,12 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void moreThanASecondsRateWaits() {
+  void delaysConnectionsBeyondOneSecondBurst() {
     ConnectionLimits limits = limits(NO_LIMIT, 10, Map.of(), null);
     AcceptGate door = limits.door("A", () -> {});
     clock.advanceMs(60_000);
     for (int i = 0; i < 10; i++) {
-      assertEquals(0, accept(door), "a second's worth may come at once");
+      assertEquals(0, accept(door), "a burst of one second's rate is not delayed");
     }
     assertEquals(100, accept(door));
     clock.advanceMs(100);
@@ -88,7 +88,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void aHigherLimitLetsThoseInThatWait() {
+  void raisingTheLimitResumesAccepting() {
     ConnectionLimits limits = limits(1, NO_LIMIT, Map.of(), null);
     AcceptGate door = limits.door("A", () -> opened.add("A"));
     accept(door);
@@ -98,7 +98,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void refusesMoreThanItsShareToOneAddress() throws Exception {
+  void rejectsConnectionsAbovePerIpLimit() throws Exception {
     InetAddress greedy = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     InetAddress known = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
     ConnectionLimits limits =

@@ -26,7 +26,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code connections.max.idle.ms}, by a clock of its own. */
+/** Tests {@code connections.max.idle.ms} with a mock clock. */
 class IdleTimerTest {
   private static final int MAX_IDLE_MS = 600_000;
   private static final short VERSION = 2;
@@ -67,7 +67,7 @@ class IdleTimerTest {
   }
 
   @Test
-  void aConnectionThatAsksNothingIsClosed() {
+  void closesIdleConnection() {
     pass(MAX_IDLE_MS - 1);
     ask();
     answer();
@@ -77,9 +77,9 @@ class IdleTimerTest {
     assertFalse(connection.isOpen());
   }
 
-  /** Such as a member whose join waits for the others. */
+  /** Models a group member whose JoinGroup request waits for the other members. */
   @Test
-  void aConnectionThatWaitsForItsAnswerIsIdleOnlyAfterIt() {
+  void idleTimeStartsAfterPendingResponseIsSent() {
     ask();
     for (int i = 0; i < 10; i++) {
       pass(MAX_IDLE_MS / 3);

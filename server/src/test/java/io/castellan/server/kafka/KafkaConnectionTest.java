@@ -35,7 +35,10 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Long waits on a connection whose client has stopped sending or reading, on a mock clock. */
+/**
+ * Tests delayed requests on a connection whose client has stopped sending or reading, with a mock
+ * clock.
+ */
 class KafkaConnectionTest {
   private static final short VERSION = 3;
   private static final int MAX_IDLE_MS = 30_000;
@@ -91,7 +94,7 @@ class KafkaConnectionTest {
   }
 
   @Test
-  void requestsThatWaitForTheBrokerToStartAreServedAfterTheEndOfInput() {
+  void servesRequestsQueuedDuringStartupAfterHalfClose() {
     sync();
     endInput();
     assertTrue(connection.isOpen());
@@ -106,7 +109,7 @@ class KafkaConnectionTest {
   }
 
   @Test
-  void aRebalanceThatOutlastsTheGracePeriodEndsWithARetriableError() {
+  void respondsWithRebalanceInProgressAfterHalfCloseGracePeriod() {
     opening.open();
     sync();
     send(
@@ -133,7 +136,7 @@ class KafkaConnectionTest {
   }
 
   @Test
-  void aClientThatDoesNotReadIsIdleThoughResponsesWait() {
+  void closesConnectionAsIdleWhenClientStopsReading() {
     opening.open();
     connection
         .pipeline()

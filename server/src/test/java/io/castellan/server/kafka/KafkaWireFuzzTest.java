@@ -40,11 +40,12 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's wire protocol: framing, headers, and every version of every request and response. The
- * only permitted failure is a {@link DecodeException}. Compiled and interpreted codecs must agree,
- * and a decoded message must survive a round trip through Castellan's and Apache Kafka's codecs.
+ * Fuzzes Kafka's wire protocol: framing, headers, and every version of every request and response.
+ * The only permitted failure is a {@link DecodeException}. Compiled and interpreted codecs must
+ * agree, and a decoded message must survive a round trip through Castellan's and Apache Kafka's
+ * codecs.
  *
- * <p>Input: a byte that is odd for a response, a request header, and the body.
+ * <p>The input is one byte that is odd for a response, then a request header, then the body.
  */
 class KafkaWireFuzzTest implements FuzzTarget {
   private static final int MAX_FRAME_BYTES = 1024;
@@ -215,7 +216,8 @@ class KafkaWireFuzzTest implements FuzzTarget {
       Codecs codecs, Class<T> type, short version, Record message) {
     Codec<T> codec = codecs.of(type, version);
     List<Object> parts = new ArrayList<>();
-    // Only a frame can hold records. That of ApiVersions has a header of a fixed size.
+    // Only a frame can hold records. The ApiVersions frame is used because its header has a fixed
+    // size.
     OutboundFrame.response(
             UnpooledByteBufAllocator.DEFAULT,
             ApiKey.API_VERSIONS,

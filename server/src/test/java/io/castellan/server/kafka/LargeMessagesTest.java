@@ -27,7 +27,7 @@ class LargeMessagesTest {
           Map.of(RequestLimits.RESPONSE_BYTES, "4000000", RequestLimits.HELD_BYTES, "6000000")::get,
           256 * MIB);
 
-  /** A response of about so many kilobytes. */
+  /** Encodes a response of roughly the given size. */
   private OutboundFrame response(int kilobytes) throws RequestRejectedException {
     DescribeGroups.Response response =
         new DescribeGroups.Response(
@@ -46,7 +46,7 @@ class LargeMessagesTest {
   }
 
   @Test
-  void unreadResponsesShareABudgetUntilTheyAreReleased() throws Exception {
+  void unreadResponsesShareBudgetUntilReleased() throws Exception {
     assertFalse(assertThrows(RequestRejectedException.class, () -> response(4100)).isRetriable());
     OutboundFrame unread = response(3500);
     assertTrue(assertThrows(RequestRejectedException.class, () -> response(3500)).isRetriable());
@@ -55,7 +55,7 @@ class LargeMessagesTest {
   }
 
   @Test
-  void requestsInFlightShareABudgetButOneAloneIsAdmitted() throws Exception {
+  void inFlightRequestsShareBudgetButSingleRequestIsAlwaysAdmitted() throws Exception {
     messages.holdRequest(7_000_000, limits);
     assertTrue(
         assertThrows(RequestRejectedException.class, () -> messages.holdRequest(2_000_000, limits))
@@ -66,14 +66,14 @@ class LargeMessagesTest {
   }
 
   @Test
-  void defaultsFollowTheHeapAndPropertiesAreValidated() {
+  void defaultsScaleWithHeapAndPropertiesAreValidated() {
     assertEquals(262_144, limits.client().maxEntries());
     assertEquals(300_000, RequestLimits.of(name -> null, 1024 * MIB).client().maxEntries());
     RequestLimits lowered = RequestLimits.of(Map.of(RequestLimits.ENTRIES, "10")::get, 256 * MIB);
     assertEquals(10, lowered.forApi(ApiKey.METADATA).maxEntries());
     assertEquals(262_144, lowered.forApi(ApiKey.LEADER_AND_ISR).maxEntries());
     assertEquals(
-        "-Dcastellan.request.max.entries: 1k (expected: a number from 1 to 2147483647)",
+        "-Dcastellan.request.max.entries: 1k is invalid (must be a number from 1 to 2147483647)",
         assertThrows(
                 ConfigException.class,
                 () -> RequestLimits.of(Map.of(RequestLimits.ENTRIES, "1k")::get, MIB))
@@ -81,13 +81,13 @@ class LargeMessagesTest {
   }
 
   @Test
-  void aSmallHeapAllowsAsManyNewPartitionsAsItCanHold() {
+  void newPartitionLimitScalesWithSmallHeap() {
     RequestLimits small = RequestLimits.of(name -> null, 128 * MIB);
     assertEquals(8192, small.maxNewPartitions());
   }
 
   @Test
-  void theErrorResponseCanBeEncodedInEveryVersionThatHasOne() throws Exception {
+  void errorResponseEncodesInEveryVersionWithTopLevelError() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

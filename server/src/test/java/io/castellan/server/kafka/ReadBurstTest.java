@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadBurstTest {
   @Test
-  void everyTaskRunsWithinABurstAfterItAndOutsideOfOne() throws Exception {
+  void runsTasksSubmittedDuringAndAfterRead() throws Exception {
     ReadBurst burst = new ReadBurst();
     try (Lane first = lane("first");
         Lane second = lane("second")) {
@@ -35,7 +35,7 @@ class ReadBurstTest {
   }
 
   @Test
-  void whatMayTakeLongIsNotPickedUpByAnotherBorrower() {
+  void slowTaskIsNotRunInlineByAnotherThread() {
     ReadBurst burst = new ReadBurst();
     try (Lane lane = lane("lent")) {
       for (int round = 0; round < 200; round++) {
@@ -50,13 +50,14 @@ class ReadBurstTest {
   }
 
   @Test
-  void anIdleLanesTasksRunOnTheEventLoopUnlessTheyMayTakeLong() {
+  void runsTasksOfIdleLaneInlineUnlessMarkedSlow() {
     ReadBurst burst = new ReadBurst();
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     try (Lane lane = lane("lent")) {
       long until = System.nanoTime() + 30_000_000_000L;
-      while (ranOn.get() != Thread.currentThread()) { // its thread may still be on its way to sleep
-        assertTrue(System.nanoTime() < until, "never lent");
+      while (ranOn.get() != Thread.currentThread()) {
+        // The lane's thread may not have parked yet.
+        assertTrue(System.nanoTime() < until, "no task ran on the calling thread");
         burst.begin();
         burst.execute(lane, () -> ranOn.set(Thread.currentThread()), true);
         burst.end();

@@ -3,12 +3,11 @@ package io.castellan.server.kafka.acl;
 import io.castellan.server.auth.Principal;
 
 /**
- * One rule of a list.
+ * One access control entry of a resource pattern.
  *
- * @param principal whom it is about, as {@code User:alice}; {@code User:*} for everybody
- * @param host the address that he comes from; {@code *} for any
- * @param operation what he may do, or may not
- * @param allows which of the two
+ * @param principal such as {@code User:alice}, or {@code User:*} for all users
+ * @param host the client address, or {@code *} for any
+ * @param allows true for ALLOW, false for DENY
  */
 public record AccessRule(String principal, String host, Operation operation, boolean allows) {
   private static final String ANYBODY = Principal.USER + ":*";
@@ -16,17 +15,17 @@ public record AccessRule(String principal, String host, Operation operation, boo
   private static final byte DENY = 2;
   private static final byte ALLOW = 3;
 
-  /** Whether it allows or denies, as a number in requests. */
+  /** Returns the protocol code of the permission type. */
   public byte permissionCode() {
     return allows ? ALLOW : DENY;
   }
 
-  /** Whether a number in requests stands for a permission at all. */
+  /** Returns whether the protocol code is ALLOW or DENY. */
   public static boolean isPermission(byte code) {
     return code == ALLOW || code == DENY;
   }
 
-  /** Whether a number in requests stands for permission to do something. */
+  /** Returns whether the protocol code is ALLOW. */
   public static boolean isAllow(byte code) {
     return code == ALLOW;
   }

@@ -3,16 +3,15 @@ package io.castellan.server.kafka.acl;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which rules a request asks about; every part may be left open.
+ * The ACL filter of a DescribeAcls or DeleteAcls request.
  *
- * @param type the kind of resource, as its number; {@link #ANY} for all
- * @param name of the resource; null for all
- * @param pattern literal, prefixed, {@link #ANY}, or {@link #MATCH} for whatever applies to the
- *     name
- * @param principal null for all
- * @param host null for all
- * @param operation as its number; {@link #ANY} for all
- * @param permission as its number; {@link #ANY} for all
+ * @param type the resource type code, or {@link #ANY}
+ * @param name the resource name, or null for any
+ * @param pattern the pattern type code: literal, prefixed, {@link #ANY} or {@link #MATCH}
+ * @param principal null for any
+ * @param host null for any
+ * @param operation the operation code, or {@link #ANY}
+ * @param permission the permission type code, or {@link #ANY}
  */
 public record AclFilter(
     byte type,
@@ -22,15 +21,17 @@ public record AclFilter(
     @Nullable String host,
     byte operation,
     byte permission) {
-  /** Stands for every value of a number. */
+  /** The code that matches any value. */
   public static final byte ANY = 1;
 
-  /** Stands for all patterns that a name falls under. */
+  /**
+   * The pattern type that matches every literal, wildcard or prefixed pattern that covers the name.
+   */
   public static final byte MATCH = 2;
 
   private static final byte PREFIXED = 4;
 
-  /** Whether every number in it stands for something. */
+  /** Returns whether all codes in the filter are known. */
   public boolean isUnderstood() {
     return (type == ANY || ResourceType.of(type) != null)
         && pattern >= ANY
@@ -39,7 +40,7 @@ public record AclFilter(
         && (permission == ANY || AccessRule.isPermission(permission));
   }
 
-  /** Whether it asks about the rules of a resource. */
+  /** Returns whether the filter matches the resource pattern. */
   public boolean matches(ResourcePattern resource) {
     if (type != ANY && type != resource.type().code()) {
       return false;
@@ -51,7 +52,7 @@ public record AclFilter(
         && (name == null || name.equals(resource.name()));
   }
 
-  /** Whether it asks about a rule, if it does about the rule's resource. */
+  /** Returns whether the filter matches the entry, without regard to its resource pattern. */
   public boolean matches(AccessRule rule) {
     return (principal == null || principal.equals(rule.principal()))
         && (host == null || host.equals(rule.host()))

@@ -8,14 +8,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All rules of a cluster at one moment, and what they decide. Immutable; for any thread.
+ * An immutable snapshot of all Kafka ACLs, which evaluates authorization requests.
  *
- * <p>A request asks about one name, and the rules for it may stand under the name itself, under the
- * wildcard, and under any beginning of the name. So those are looked up, as far as there are
- * prefixes of that length, instead of looking at every prefix that somebody has a rule for.
+ * <p>The ACLs for a resource may be stored under its name, the wildcard, or any prefix of the name.
+ * Instead of scanning all prefixed patterns, a lookup tries the name's prefixes of those lengths
+ * that occur in the snapshot.
  */
 public final class AclTable {
-  /** No rules at all. */
+  /** The snapshot without ACLs. */
   public static final AclTable EMPTY = new AclTable(Map.of());
 
   private final Map<ResourcePattern, Set<AccessRule>> rules;
@@ -32,7 +32,7 @@ public final class AclTable {
     longestPrefix = prefixLengths.stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 
-  /** A table of these lists; an empty one is no list. */
+  /** Creates a snapshot. Patterns without entries are dropped. */
   public static AclTable of(Map<ResourcePattern, Set<AccessRule>> lists) {
     Map<ResourcePattern, Set<AccessRule>> rules = new HashMap<>(lists);
     rules.values().removeIf(Set::isEmpty);
@@ -40,26 +40,26 @@ public final class AclTable {
     return new AclTable(rules);
   }
 
-  /** Every list of rules, by what it is for. */
+  /** Returns all ACL entries by resource pattern. */
   public Map<ResourcePattern, Set<AccessRule>> rules() {
     return Collections.unmodifiableMap(rules);
   }
 
-  /** What the rules say. */
+  /** The result of evaluating the ACLs of a resource. */
   public enum Decision {
-    /** Somebody may. */
+    /** An ACL allows the operation and none denies it. */
     ALLOWED,
-    /** He may not. */
+    /** An ACL denies the operation, or none allows it. */
     DENIED,
-    /** There are none for this resource. */
+    /** The resource has no ACLs. */
     NO_RULES
   }
 
   /**
-   * Whether somebody may do something to a resource.
+   * Decides whether a principal may perform an operation on a resource.
    *
-   * @param principal as {@code User:alice}
-   * @param host the address that he comes from
+   * @param principal such as {@code User:alice}
+   * @param host the client's address
    */
   public Decision decide(
       String principal, String host, Operation operation, ResourceType type, String name) {
@@ -76,7 +76,7 @@ public final class AclTable {
     return ballot.result();
   }
 
-  /** Counts what the lists for one resource say; a single denial outweighs everything. */
+  /** Combines the ACLs that cover one resource. A DENY overrides every ALLOW. */
   private static final class Ballot {
     private final String principal;
     private final String host;
@@ -113,8 +113,8 @@ public final class AclTable {
   }
 
   /**
-   * Whether somebody may do something to at least one resource of a type (KIP-679): some rule
-   * allows it, and none denies it to all that this rule is for.
+   * Returns whether the principal may perform the operation on at least one resource of a type
+   * (KIP-679). This holds if there is an ALLOW pattern that no DENY pattern fully covers.
    */
   public boolean allowsAny(String principal, String host, Operation operation, ResourceType type) {
     Set<ResourcePattern> denied = new HashSet<>();
@@ -136,7 +136,7 @@ public final class AclTable {
     return allowed.stream().anyMatch(one -> denied.stream().noneMatch(no -> outweighs(no, one)));
   }
 
-  /** Whether a rule denies something to every resource of a type. */
+  /** Returns whether a wildcard ACL denies the operation on every resource of a type. */
   public boolean deniesAll(String principal, String host, Operation operation, ResourceType type) {
     return rules
         .getOrDefault(new ResourcePattern(type, ResourcePattern.WILDCARD, false), Set.of())

@@ -5,33 +5,33 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What may be done with a resource. */
+/** The operations that a Kafka ACL can allow or deny. */
 public enum Operation {
-  /** Everything. */
+  /** All operations. */
   ALL(2, "All"),
-  /** Consume, or take part in a group. */
+  /** Consume from a topic or join a group. */
   READ(3, "Read"),
-  /** Produce. */
+  /** Produce to a topic or use a transactional ID. */
   WRITE(4, "Write"),
-  /** Create. */
+  /** Create a resource. */
   CREATE(5, "Create"),
-  /** Delete. */
+  /** Delete a resource. */
   DELETE(6, "Delete"),
-  /** Change, but not its settings. */
+  /** Alter a resource, excluding its config. */
   ALTER(7, "Alter"),
-  /** See that it exists, and how it is. */
+  /** Describe a resource. */
   DESCRIBE(8, "Describe"),
-  /** What brokers ask of each other. */
+  /** Send inter-broker requests. */
   CLUSTER_ACTION(9, "ClusterAction"),
-  /** See its settings. */
+  /** Describe a resource's config. */
   DESCRIBE_CONFIGS(10, "DescribeConfigs"),
-  /** Change its settings. */
+  /** Alter a resource's config. */
   ALTER_CONFIGS(11, "AlterConfigs"),
-  /** Produce without duplicates. */
+  /** Use an idempotent producer. */
   IDEMPOTENT_WRITE(12, "IdempotentWrite"),
   /** Create delegation tokens for a user. */
   CREATE_TOKENS(13, "CreateTokens"),
-  /** See a user's delegation tokens. */
+  /** Describe a user's delegation tokens. */
   DESCRIBE_TOKENS(14, "DescribeTokens");
 
   private static final Set<Operation> SHOWS = EnumSet.of(DESCRIBE, READ, WRITE, DELETE, ALTER);
@@ -45,17 +45,17 @@ public enum Operation {
     this.text = text;
   }
 
-  /** Its number in requests. */
+  /** Returns the protocol code. */
   public byte code() {
     return code;
   }
 
-  /** Its name in znodes. */
+  /** Returns the name used in ACL znodes. */
   public String text() {
     return text;
   }
 
-  /** The operation of a number; null for none. */
+  /** Returns the operation with this protocol code, or null. */
   public static @Nullable Operation of(byte code) {
     for (Operation operation : values()) {
       if (operation.code == code) {
@@ -65,7 +65,9 @@ public enum Operation {
     return null;
   }
 
-  /** The operation of a name in a znode, in any case, as old tools wrote it; null for none. */
+  /**
+   * Returns the operation with this znode name, or null. Ignores case, which older tools varied.
+   */
   public static @Nullable Operation named(String text) {
     String wanted = text.toLowerCase(Locale.ROOT);
     for (Operation operation : values()) {
@@ -76,7 +78,10 @@ public enum Operation {
     return null;
   }
 
-  /** Whether who may do this may do the other, for who may change a thing may see it. */
+  /**
+   * Returns whether allowing this operation also allows the requested one. For example, ALTER
+   * implies DESCRIBE.
+   */
   boolean grants(Operation wanted) {
     return this == ALL
         || this == wanted
@@ -84,7 +89,7 @@ public enum Operation {
         || (wanted == DESCRIBE_CONFIGS && SHOWS_CONFIGS.contains(this));
   }
 
-  /** Whether who may not do this may not do the other either. */
+  /** Returns whether denying this operation also denies the requested one. */
   boolean forbids(Operation wanted) {
     return this == ALL || this == wanted;
   }

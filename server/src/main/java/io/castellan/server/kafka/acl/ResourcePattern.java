@@ -1,30 +1,29 @@
 package io.castellan.server.kafka.acl;
 
 /**
- * Which resources a list of rules is for.
+ * The set of resources that an ACL applies to.
  *
- * @param type their kind
- * @param name the name; {@code *} for all, unless it is a prefix
- * @param prefixed whether it is for all whose name begins so (KIP-290)
+ * @param name the resource name or prefix; a literal {@code *} matches all names
+ * @param prefixed whether the name is a prefix (KIP-290)
  */
 public record ResourcePattern(ResourceType type, String name, boolean prefixed) {
-  /** Stands for all names. */
+  /** The literal name that matches all resources. */
   public static final String WILDCARD = "*";
 
   private static final byte LITERAL = 3;
   private static final byte PREFIXED = 4;
 
-  /** Its kind of pattern, as a number in requests. */
+  /** Returns the protocol code of the pattern type. */
   public byte patternCode() {
     return prefixed ? PREFIXED : LITERAL;
   }
 
-  /** Whether a resource of this name is meant. */
+  /** Returns whether the pattern matches the resource name. */
   public boolean covers(String resource) {
     return prefixed ? resource.startsWith(name) : name.equals(resource) || name.equals(WILDCARD);
   }
 
-  /** {@code Topic:orders}, with a star after a prefix. */
+  /** Formats the pattern as {@code Topic:orders}, with {@code *} appended to a prefix. */
   @Override
   public String toString() {
     return type.text() + ":" + name + (prefixed ? "*" : "");

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.acl;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of things that rules protect. */
+/** The types of resource that Kafka ACLs protect. */
 public enum ResourceType {
   /** A topic. */
   TOPIC(
@@ -19,7 +19,7 @@ public enum ResourceType {
       Operation.ALTER_CONFIGS),
   /** A consumer group. */
   GROUP(3, "Group", Operation.READ, Operation.DESCRIBE, Operation.DELETE),
-  /** The cluster, of which there is one. */
+  /** The cluster, which is a single resource. */
   CLUSTER(
       4,
       "Cluster",
@@ -34,7 +34,7 @@ public enum ResourceType {
   TRANSACTIONAL_ID(5, "TransactionalId", Operation.DESCRIBE, Operation.WRITE),
   /** A delegation token. */
   DELEGATION_TOKEN(6, "DelegationToken", Operation.DESCRIBE),
-  /** A user, as the owner of tokens. */
+  /** A user, as the owner of delegation tokens. */
   USER(7, "User", Operation.CREATE_TOKENS, Operation.DESCRIBE_TOKENS);
 
   /** The name of the one resource of type {@link #CLUSTER}. */
@@ -54,22 +54,22 @@ public enum ResourceType {
     this.operations = bits;
   }
 
-  /** Its number in requests. */
+  /** Returns the protocol code. */
   public byte code() {
     return code;
   }
 
-  /** Its name in znodes. */
+  /** Returns the name used in ACL znodes. */
   public String text() {
     return text;
   }
 
-  /** Whether this can be done with such a thing. */
+  /** Returns whether the operation applies to this resource type. */
   public boolean knows(Operation operation) {
     return (operations & 1 << operation.code()) != 0;
   }
 
-  /** The type of a number; null for none. */
+  /** Returns the type with this protocol code, or null. */
   public static @Nullable ResourceType of(byte code) {
     for (ResourceType type : values()) {
       if (type.code == code) {
@@ -80,8 +80,8 @@ public enum ResourceType {
   }
 
   /**
-   * The type of a name in a znode; null for none. Notices have it in capitals, with an underscore
-   * or without one.
+   * Returns the type with this znode name, or null. Ignores case and underscores, because change
+   * notifications use upper case with or without them.
    */
   public static @Nullable ResourceType named(String text) {
     String wanted = text.replace("_", "").toLowerCase(Locale.ROOT);

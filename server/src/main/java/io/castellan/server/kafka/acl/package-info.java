@@ -1,10 +1,9 @@
 /**
- * Who may do what to which resource of the cluster: rules as operators write them, and the decision
- * that follows from all of them.
+ * Kafka ACLs and the authorization decisions that follow from them.
  *
- * <p>Core: no clock, no file, no thread. The rules stand in ZooKeeper as stock brokers keep them;
- * {@code controller} reads and writes them there, and publishes each state as one {@link
- * io.castellan.server.kafka.acl.AclTable}.
+ * <p>This package is pure: it has no clock, I/O or threads. ACLs are stored in ZooKeeper in Apache
+ * Kafka's format. The controller package reads and writes them and publishes each state as an
+ * immutable {@link io.castellan.server.kafka.acl.AclTable}.
  */
 @NullMarked
 package io.castellan.server.kafka.acl;

@@ -4,28 +4,31 @@ import io.castellan.kafka.protocol.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why something asked for is not done.
+ * The error returned for an admin operation.
  *
- * @param code the protocol's error
- * @param message for people; null when the code says it all
+ * @param message the error message, or null if the code is sufficient
  */
 public record AdminError(ErrorCode code, @Nullable String message) {
-  /** A message may quote the request, and must fit the protocol's 32,767 bytes in any encoding. */
+  /**
+   * A message may quote the request, and must fit in the protocol's 32,767 bytes in any encoding.
+   */
   private static final int MAX_MESSAGE_CHARS = 10_000;
 
-  /** Shortens a message that is too long. */
+  /** Truncates an overlong message. */
   public AdminError {
     if (message != null && message.length() > MAX_MESSAGE_CHARS) {
       message = message.substring(0, MAX_MESSAGE_CHARS) + "...";
     }
   }
 
-  /** The error of a write to ZooKeeper, with words where its code has none of its own. */
+  /**
+   * Returns the error for a failed ZooKeeper write, with a message if the code alone is unclear.
+   */
   public static AdminError of(ErrorCode code) {
     return new AdminError(
         code,
         code == ErrorCode.POLICY_VIOLATION
-            ? "More than ZooKeeper keeps in one znode (jute.maxbuffer)."
+            ? "The data exceeds the maximum size of a ZooKeeper znode (jute.maxbuffer)."
             : null);
   }
 }

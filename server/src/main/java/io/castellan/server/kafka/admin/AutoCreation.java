@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics that clients ask for before they exist. Any thread; it does not wait: whoever
- * asked is told to ask again, and finds the topic then.
+ * Auto-creates topics that clients request before they exist. Thread-safe and non-blocking: the
+ * client gets a retriable error and finds the topic when it retries.
  */
 public final class AutoCreation {
   private static final Logger log = LoggerFactory.getLogger(AutoCreation.class);
 
-  /** Of the topics that are being created, and of those whose failure has been logged. */
+  /** Bounds both the creations in flight and the topics whose failure has been logged. */
   private static final int MAX_TOPICS = 1000;
 
   private final ClusterMember member;
@@ -29,20 +29,16 @@ public final class AutoCreation {
   private final Set<String> underWay = ConcurrentHashMap.newKeySet();
   private final Set<String> complainedOf = ConcurrentHashMap.newKeySet();
 
-  /**
-   * @param member writes the topics
-   * @param config how many partitions and replicas they get
-   */
   public AutoCreation(ClusterMember member, BrokerConfig config) {
     this.member = member;
     this.config = config;
   }
 
   /**
-   * Have a topic created.
+   * Starts creating a topic.
    *
-   * @return what the client is told meanwhile: {@code LEADER_NOT_AVAILABLE}, or why the topic
-   *     cannot be created
+   * @return the error for the client: {@code LEADER_NOT_AVAILABLE} while creation is in progress,
+   *     or the reason why the topic cannot be created
    */
   public ErrorCode create(String topic) {
     if (TopicNames.objection(topic) != null) {
@@ -57,14 +53,15 @@ public final class AutoCreation {
       planned = NewTopic.of(wish(topic), member.image(), config);
     } catch (RefusedException e) {
       if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
-        return ErrorCode.LEADER_NOT_AVAILABLE; // it has come into being since we looked
+        // The topic was created since the caller checked.
+        return ErrorCode.LEADER_NOT_AVAILABLE;
       }
       if (complainedOf.size() >= MAX_TOPICS) {
         complainedOf.clear();
       }
       if (complainedOf.add(topic)) {
         log.error(
-            "topic not created on demand topic={} reason={}{}",
+            "Failed to auto-create topic={} reason={}{}",
             topic,
             e.getMessage(),
             e.error().code() == ErrorCode.INVALID_REPLICATION_FACTOR ? remedy(topic) : "");
@@ -81,13 +78,13 @@ public final class AutoCreation {
               error -> {
                 underWay.remove(topic);
                 complainedOf.remove(topic);
-                log.info("topic created on demand topic={} error={}", topic, error);
+                log.info("Finished auto-creation of topic={} error={}", topic, error);
               });
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;
   }
 
-  /** How many topics may be created on demand at a time. */
+  /** Returns how many topics may be auto-created at the same time. */
   public int maxAtOnce() {
     int partitions = Math.max(1, config.topicCreation().partitionCount());
     return Math.max(1, Math.min(MAX_TOPICS, RequestLimits.get().maxNewPartitions() / partitions));
@@ -96,11 +93,16 @@ public final class AutoCreation {
   private static String remedy(String topic) {
     return switch (topic) {
       case TopicNames.CONSUMER_OFFSETS ->
-          " Consumer groups cannot work until more brokers start or offsets.topic.replication.factor is lowered";
+          " Consumer groups cannot work until more brokers start or"
+              + " offsets.topic.replication.factor is lowered";
       case TopicNames.TRANSACTION_STATE ->
-          " Transactions cannot work until more brokers start or transaction.state.log.replication.factor and transaction.state.log.min.isr are lowered";
+          " Transactions cannot work until more brokers start or"
+              + " transaction.state.log.replication.factor and transaction.state.log.min.isr are"
+              + " lowered";
       case TopicNames.SHARE_GROUP_STATE ->
-          " Share groups cannot work until more brokers start or share.coordinator.state.topic.replication.factor and share.coordinator.state.topic.min.isr are lowered";
+          " Share groups cannot work until more brokers start or"
+              + " share.coordinator.state.topic.replication.factor and"
+              + " share.coordinator.state.topic.min.isr are lowered";
       default -> " Start more brokers or lower default.replication.factor";
     };
   }
@@ -131,7 +133,10 @@ public final class AutoCreation {
                 Integer.toString(offsets.segmentBytes()))));
   }
 
-  /** Never compacted: its records build on one another. */
+  /**
+   * Returns the spec of the share state topic. It is never compacted, because its records build on
+   * earlier ones.
+   */
   private NewTopic.Wish shareGroups() {
     ShareStateSettings state = config.shareState();
     return new NewTopic.Wish(

@@ -5,12 +5,13 @@ import com.google.re2j.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Regular expressions of clients. RE2 matches in linear time whatever the expression, but an
- * expression can still be a large one: counted repetitions multiply. So its size is estimated
- * before it is compiled. And the stack is not large, and a lane that has used it up ends the
- * process: what stands in something else is compiled by recursion, and a text is looked at by
- * recursion over all that may follow before its next character. So groups are counted, too, and
- * characters that may be there or not, and an expression that still goes too deep matches nothing.
+ * A client-supplied RE2 regular expression with bounded cost.
+ *
+ * <p>RE2 matches in linear time, but counted repetitions multiply the size of the compiled program,
+ * so the size is estimated before compiling. RE2 also recurses when it compiles nested groups and
+ * when it matches optional characters, and a stack overflow on a lane stops the process. Groups and
+ * optional repetitions are therefore limited too, and an expression that still overflows the stack
+ * matches nothing.
  */
 public final class ClientPattern {
   private static final java.util.regex.Pattern COUNT =
@@ -18,43 +19,45 @@ public final class ClientPattern {
   private static final long MAX_SIZE = 32 * 1024;
   private static final int MAX_GROUPS = 200;
 
-  /** As long as the name of a topic can be: {@code .{0,249}} is anything. */
+  /** The maximum length of a topic name, so that {@code .{0,249}} can match any topic. */
   private static final int MAX_OPTIONAL = 249;
 
   private final Pattern pattern;
 
-  /** Volatile, since lanes share it; once it is set, no more time is lost on the way down. */
+  /** Volatile because lanes share the pattern. Once it is set, matching is no longer attempted. */
   private volatile boolean isTooDeep;
 
   private ClientPattern(Pattern pattern) {
     this.pattern = pattern;
   }
 
-  /** Compile one; null when it is none, or too large. */
+  /** Compiles an expression, or returns null if it is invalid or too large. */
   public static @Nullable ClientPattern compile(String regex) {
     if (sizeOf(regex) > MAX_SIZE || regex.chars().filter(c -> c == '(').count() > MAX_GROUPS) {
       return null;
     }
     try {
       ClientPattern compiled = new ClientPattern(Pattern.compile(regex));
-      compiled.matches("a"); // whoever sends one that is too deep shall hear of it
+      // A trial match reports a stack overflow to the client now rather than later.
+      compiled.matches("a");
       return compiled.isTooDeep ? null : compiled;
-    } catch (PatternSyntaxException | StackOverflowError e) { // should there be another way down
+    } catch (PatternSyntaxException | StackOverflowError e) {
+      // In case the limits miss a source of recursion.
       return null;
     }
   }
 
-  /** Whether it stands for the whole of a text. */
+  /** Returns whether the expression matches the whole text. */
   public boolean matches(String text) {
     try {
       return !isTooDeep && pattern.matches(text);
-    } catch (StackOverflowError e) { // nothing of the matcher's is used again
+    } catch (StackOverflowError e) { // Safe to catch: the matcher's state is not reused.
       isTooDeep = true;
       return false;
     }
   }
 
-  /** How large a program it may become, at most: its length times all counts. */
+  /** Returns an upper bound on the program size: the length times all repetition counts. */
   private static long sizeOf(String regex) {
     long size = regex.length();
     java.util.regex.Matcher counts = COUNT.matcher(regex);

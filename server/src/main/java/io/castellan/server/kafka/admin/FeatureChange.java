@@ -8,21 +8,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of a feature's level, and whether it may be made (KIP-584).
+ * A requested change to a finalized feature level (KIP-584).
  *
- * @param feature its name
- * @param level that is wanted; below 1 for none
- * @param direction 1 up, 2 down, 3 down whatever is lost
+ * @param level the requested level; below 1 deletes the feature
+ * @param upgradeType 1 for an upgrade, 2 for a safe downgrade, 3 for an unsafe downgrade
  */
 public record FeatureChange(String feature, int level, int direction) {
   private static final int UP = 1;
   private static final int UNSAFE_DOWN = 3;
 
   /**
-   * Fails, in stock's words, unless the change may be made.
+   * Validates the update, with Apache Kafka's error messages.
    *
-   * @param before the level in use; null for none
-   * @param brokers what each live broker knows
+   * @param currentLevel the finalized level, or null if there is none
+   * @param brokers the feature levels that each live broker supports
    */
   public void check(@Nullable Integer before, List<Map<String, BrokerZnode.Levels>> brokers)
       throws RefusedException {
@@ -47,7 +46,7 @@ public record FeatureChange(String feature, int level, int direction) {
     }
   }
 
-  /** As in stock 4.x, nothing is wrong with asking for what is so. */
+  /** Accepts a request for the level that is already in effect, as Apache Kafka 4.x does. */
   private void checkIsAlways(int always) throws RefusedException {
     if (level != always) {
       throw new RefusedException(
@@ -56,9 +55,9 @@ public record FeatureChange(String feature, int level, int direction) {
               + level
               + " for feature "
               + feature
-              + ". It is always "
+              + ". Its level is fixed at "
               + always
-              + " here.");
+              + " on this cluster.");
     }
   }
 

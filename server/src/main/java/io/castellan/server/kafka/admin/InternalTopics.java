@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the topics that streams applications keep for themselves (KIP-1071). Any thread; it does
- * not wait: the application asks until they are there. What could not be created is not tried again
- * for a while, in which whoever asks is told why.
+ * Creates the internal topics of Kafka Streams applications (KIP-1071). Thread-safe and
+ * non-blocking: the application keeps sending heartbeats until the topics exist. A failed creation
+ * is not retried during a backoff, and its reason is reported in the meantime.
  */
 public final class InternalTopics {
   private static final Logger log = LoggerFactory.getLogger(InternalTopics.class);
@@ -29,17 +29,13 @@ public final class InternalTopics {
   private final Clock clock;
   private final Map<String, Attempt> attempts = new ConcurrentHashMap<>();
 
-  /**
-   * @param member writes the topics
-   * @param config how many replicas they get that do not say
-   */
   public InternalTopics(ClusterMember member, BrokerConfig config, Clock clock) {
     this.member = member;
     this.config = config;
     this.clock = clock;
   }
 
-  /** Have topics created, unless that is under way or has just failed. */
+  /** Starts creating the topics, except those that are in flight or failed recently. */
   public void create(Collection<NewTopic.Wish> wishes, int pauseMs) {
     long nowMs = clock.monotonicMs();
     attempts.values().removeIf(attempt -> attempt.untilMs <= nowMs);
@@ -47,7 +43,7 @@ public final class InternalTopics {
     for (NewTopic.Wish wish : wishes) {
       if (partitions > 0
           && partitions + wish.partitions() > RequestLimits.get().maxNewPartitions()) {
-        return; // the next heartbeat asks for the rest
+        return; // The next heartbeat requests the remaining topics.
       }
       if (attempts.putIfAbsent(wish.name(), new Attempt(UNDER_WAY, "")) != null) {
         continue;
@@ -84,15 +80,15 @@ public final class InternalTopics {
 
   private void onEnd(String topic, ErrorCode error, String why, int pauseMs) {
     if (error == ErrorCode.NONE || error == ErrorCode.TOPIC_ALREADY_EXISTS) {
-      log.info("internal topic created topic={}", topic);
+      log.info("Created Streams internal topic={}", topic);
       attempts.remove(topic);
     } else {
-      log.warn("internal topic not created topic={} reason={}", topic, why);
+      log.warn("Failed to create Streams internal topic={} reason={}", topic, why);
       attempts.put(topic, new Attempt(clock.monotonicMs() + pauseMs, why));
     }
   }
 
-  /** Why some of the topics could not be created lately; empty for no reason. */
+  /** Returns the reasons for recent creation failures among these topics. */
   public List<String> failures(Collection<String> topics) {
     List<String> failures = new ArrayList<>();
     for (String topic : topics) {

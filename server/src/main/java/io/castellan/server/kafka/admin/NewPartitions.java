@@ -11,16 +11,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Partitions that may be added to a topic. */
+/**
+ * Validates a CreatePartitions request for one topic and assigns replicas to the new partitions.
+ */
 public final class NewPartitions {
   private NewPartitions() {}
 
   /**
-   * Judge a wish.
+   * Validates the request and assigns replicas.
    *
-   * @param count how many partitions the topic is to have
-   * @param assignments broker ids of each new one; null to let the broker choose
-   * @return broker ids by new partition
+   * @param count the new total number of partitions
+   * @param assignments the replicas of each new partition, or null to assign them automatically
+   * @return the replicas of each new partition
    */
   public static SortedMap<Integer, List<Integer>> of(
       String topic, int count, @Nullable List<List<Integer>> assignments, ClusterImage image)
@@ -50,7 +52,7 @@ public final class NewPartitions {
         : byHand(before, count - before, first.size(), assignments, image);
   }
 
-  /** Whether every one of these partitions has a leader. */
+  /** Returns whether all of these partitions have a leader. */
   public static boolean areLed(ClusterImage image, String topic, Iterable<Integer> partitions) {
     for (int partition : partitions) {
       PartitionImage known = image.partition(topic, partition);
@@ -61,7 +63,10 @@ public final class NewPartitions {
     return true;
   }
 
-  /** Goes on from where the first partition stands, so that a topic's brokers stay balanced. */
+  /**
+   * Continues the assignment from partition 0's first replica, so that the topic stays balanced
+   * across brokers.
+   */
   private static SortedMap<Integer, List<Integer>> placed(
       TopicImage existing, int count, List<Integer> first, ClusterImage image)
       throws RefusedException {

@@ -11,27 +11,26 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic that may be created.
+ * A validated topic that is ready to be created.
  *
- * @param name its name
- * @param replicas broker ids by partition
- * @param config its own settings
+ * @param replicas the replica assignment by partition
+ * @param config the topic's config overrides
  */
 public record NewTopic(
     String name, SortedMap<Integer, List<Integer>> replicas, Map<String, String> config) {
-  /** Stands for the broker's default, where a count is asked for (KIP-464). */
+  /** Selects the broker's default partition count or replication factor (KIP-464). */
   public static final int DEFAULT = -1;
 
   /** A manual assignment may name brokers that do not exist, so their number does not bound it. */
   private static final int MAX_REPLICAS = 1000;
 
   /**
-   * What is wished for.
+   * A requested topic before validation.
    *
-   * @param partitions how many, or -1
-   * @param replicationFactor how many replicas each, or -1
-   * @param assignments broker ids by partition, chosen by hand; empty to let the broker choose
-   * @param config its own settings; a null value is an error
+   * @param partitions the partition count, or -1
+   * @param replicationFactor the replication factor, or -1
+   * @param assignments a manual replica assignment, or empty to assign automatically
+   * @param config the topic's config overrides; a null value is an error
    */
   public record Wish(
       String name,
@@ -40,12 +39,13 @@ public record NewTopic(
       Map<Integer, List<Integer>> assignments,
       Map<String, @Nullable String> config) {}
 
-  /** How many replicas each partition has. */
   public int replicationFactor() {
     return replicas.values().iterator().next().size();
   }
 
-  /** Judge a wish, in stock's order of checks. */
+  /**
+   * Validates a requested topic and assigns its replicas, with the checks in Apache Kafka's order.
+   */
   public static NewTopic of(Wish wish, ClusterImage image, BrokerConfig config)
       throws RefusedException {
     if (image.topic(wish.name) != null) {
@@ -110,7 +110,7 @@ public record NewTopic(
           "All partitions should have the same number of replicas");
     }
     for (List<Integer> replicas : assignments.values()) {
-      // Stock makes such a topic, which can never have a leader.
+      // Apache Kafka creates such a topic, although it can never have a leader.
       if (replicas.isEmpty()) {
         throw new RefusedException(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
@@ -121,7 +121,7 @@ public record NewTopic(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
             "A partition has "
                 + replicas.size()
-                + " replicas (expected: <= "
+                + " replicas (the maximum is "
                 + MAX_REPLICAS
                 + ").");
       }
@@ -140,7 +140,7 @@ public record NewTopic(
     }
   }
 
-  /** As stock's collections print themselves. */
+  /** Formats the assignment the way Apache Kafka's Scala collections print it. */
   private static String shown(Map<Integer, List<Integer>> assignments) {
     StringBuilder text = new StringBuilder("HashMap(");
     String separator = "";

@@ -6,14 +6,14 @@ import io.castellan.server.kafka.quota.QuotaKey;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What may be changed of limits, with stock's words for what may not. */
+/** Validates and applies AlterClientQuotas entries, with Apache Kafka's error messages. */
 public final class QuotaChange {
   private QuotaChange() {}
 
   /**
-   * The entity that a request names.
+   * Validates the entity of a request.
    *
-   * @param parts names by kind; null for the default
+   * @param parts the entity names by type; a null name means the default entity
    */
   public static QuotaEntity entity(Map<String, @Nullable String> parts) throws RefusedException {
     if (parts.isEmpty()) {
@@ -48,10 +48,10 @@ public final class QuotaChange {
   }
 
   /**
-   * The settings of an entity after a change.
+   * Applies quota changes to an entity's config and returns it.
    *
-   * @param settings as they stand, passwords among them; changed
-   * @param changes limits by their keys; null removes one
+   * @param config the current config, which may include SCRAM credentials; modified in place
+   * @param changes the new quota values by key; null removes a quota
    */
   public static Map<String, String> apply(
       QuotaEntity entity, Map<String, String> settings, Map<String, @Nullable Double> changes)
@@ -61,7 +61,7 @@ public final class QuotaChange {
       Double limit = change.getValue();
       QuotaKey key = QuotaKey.of(name);
       if (limit == null) {
-        if (key != null) { // stock removes passwords as well, if asked to
+        if (key != null) { // Apache Kafka would also remove SCRAM credentials here.
           settings.remove(name);
         }
         continue;

@@ -6,37 +6,39 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which entities somebody asks the limits of. Filled by one request. */
+/** The entity filter of one DescribeClientQuotas request. */
 public final class QuotaFilter {
-  /** The kind of entity that is a user. */
+  /** The entity type of a user principal. */
   public static final String USER = "user";
 
-  /** The kind of entity that is a client by its name for itself. */
+  /** The entity type of a client ID. */
   public static final String CLIENT = "client-id";
 
-  /** The kind of entity that is an address. */
+  /** The entity type of an IP address. */
   public static final String ADDRESS = "ip";
 
   private static final byte EXACT = 0;
   private static final byte DEFAULT = 1;
 
-  /** Stands for any name. */
+  /** Matches any name. */
   private static final String ANY = "";
 
   private final boolean strict;
   private final Map<String, String> wanted = new HashMap<>();
 
   /**
-   * @param strict whether entities that have other parts as well are left out
+   * Creates an empty filter.
+   *
+   * @param strict whether to exclude entities that have components the filter does not name
    */
   public QuotaFilter(boolean strict) {
     this.strict = strict;
   }
 
   /**
-   * The entity must have a part.
+   * Adds a component that entities must have.
    *
-   * @param how 0: of this name, 1: the default, 2: any
+   * @param matchType 0 for the exact name, 1 for the default entity, 2 for any name
    */
   public void add(String type, byte how, @Nullable String name) throws RefusedException {
     if (type.isEmpty()) {
@@ -55,7 +57,7 @@ public final class QuotaFilter {
     }
   }
 
-  /** Fails when no entity can have all these parts. */
+  /** Rejects a combination of components that no entity can have. */
   public void check() throws RefusedException {
     if (wanted.containsKey(ADDRESS) && wanted.size() > 1) {
       throw new RefusedException(
@@ -65,7 +67,6 @@ public final class QuotaFilter {
     }
   }
 
-  /** Whether an entity is meant. */
   public boolean matches(QuotaEntity entity) {
     return matches(USER, entity.user())
         && matches(CLIENT, entity.client())

@@ -7,12 +7,15 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Where the limits of users, clients and addresses stand below {@code /config}. */
+/**
+ * Maps quota entities (users, client IDs and IP addresses) to and from their paths under {@code
+ * /config}.
+ */
 public final class QuotaPaths {
   private static final String USERS = "users/";
   private static final String CLIENTS = "clients/";
 
-  /** Before the names of addresses and hosts. */
+  /** The path prefix of IP address and host entities. */
   public static final String IPS = "ips/";
 
   private static final String OF_USER = "/clients/";
@@ -20,9 +23,9 @@ public final class QuotaPaths {
   private QuotaPaths() {}
 
   /**
-   * The limits among stored settings.
+   * Extracts the quotas from stored entity configs.
    *
-   * @param configs the settings of entities, by their path below {@code /config}
+   * @param configs the configs by their path under {@code /config}
    */
   public static QuotaRules rules(Map<String, Map<String, String>> configs) {
     Map<QuotaEntity, Map<String, String>> found = new HashMap<>();
@@ -36,7 +39,7 @@ public final class QuotaPaths {
     return QuotaRules.of(found);
   }
 
-  /** The entity behind a path; null for what has no limits. */
+  /** Returns the entity for a path, or null if the path is not that of a quota entity. */
   private static @Nullable QuotaEntity read(String path) {
     if (path.startsWith(USERS)) {
       int slash = path.indexOf(OF_USER, USERS.length());
@@ -54,7 +57,7 @@ public final class QuotaPaths {
         : null;
   }
 
-  /** Where an entity's limits are stored. */
+  /** Returns the path under {@code /config} that stores an entity's quotas. */
   public static String of(QuotaEntity entity) {
     String address = entity.address();
     if (address != null) {

@@ -3,21 +3,20 @@ package io.castellan.server.kafka.admin;
 import io.castellan.kafka.protocol.ErrorCode;
 
 /**
- * Ends the examination of a wish at the first thing that is wrong with it. Never leaves the package
- * but through a signature that names it.
+ * Thrown at the first validation error in an admin request. Carries the error code and message for
+ * the client.
  */
 public final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final ErrorCode code;
 
-  /** A refusal with its code and its words. */
   public RefusedException(ErrorCode code, String message) {
     super(message, null, false, false);
     this.code = code;
   }
 
-  /** What the client is told. */
+  /** Returns the error to send to the client. */
   public AdminError error() {
     return new AdminError(code, getMessage());
   }

@@ -15,17 +15,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Spreads replicas over brokers: first replicas go round the brokers, and each further replica goes
- * to the broker at a distance that grows with every round, so that what one broker leads is
- * followed by all others in turn. When every broker names its rack, the brokers are ordered so that
- * neighbours stand in different racks, and a replica goes to a rack that has none yet while there
- * is one (KIP-36).
+ * Assigns replicas to brokers. First replicas are assigned round-robin, and the other replicas
+ * follow at a shift that grows with each round, so that the followers of one broker's partitions
+ * spread over all other brokers. If every broker has a rack, the brokers are ordered by alternating
+ * racks and a replica goes to an unused rack while there is one (KIP-36).
  */
 public final class ReplicaPlacement {
   /**
-   * The most partitions that are placed at once. More than a topic's znode can name within
-   * ZooKeeper's limit of 1 MiB (jute.maxbuffer), so nothing that could succeed is refused; without
-   * it, one request of a few bytes would fill the memory.
+   * The most partitions assigned at once, so that a tiny request cannot exhaust the heap. A topic
+   * znode with this many exceeds ZooKeeper's 1 MiB limit (jute.maxbuffer), so no request that could
+   * succeed is rejected.
    */
   static final int MAX_PARTITIONS = 100_000;
 
@@ -40,16 +39,16 @@ public final class ReplicaPlacement {
   }
 
   /**
-   * Place the replicas of new partitions.
+   * Assigns replicas to new partitions.
    *
    * @param brokers the live brokers
-   * @param firstPartition number of the first new partition
-   * @param count how many
-   * @param replicationFactor replicas of each
-   * @param start where in the ring the first replica of partition 0 stands; any number, at random
-   *     for a new topic
-   * @param distance how far the second replica of partition 0 stands from the first, likewise
-   * @return broker ids by partition
+   * @param firstPartition the index of the first new partition
+   * @param count the number of new partitions
+   * @param startIndex the ring position of partition 0's first replica; any number, random for a
+   *     new topic
+   * @param replicaShift the shift between the first and second replica of partition 0; any number,
+   *     random for a new topic
+   * @return the replicas by partition
    */
   public static SortedMap<Integer, List<Integer>> place(
       Collection<BrokerImage> brokers,
@@ -82,15 +81,15 @@ public final class ReplicaPlacement {
   }
 
   /**
-   * Refuse more partitions than one request may bring.
+   * Rejects a partition count above the limit for one request.
    *
-   * @param count how many it has brought so far
+   * @param count the number of partitions requested so far
    */
   public static void checkCount(int count) throws RefusedException {
     if (count > MAX_PARTITIONS) {
       throw new RefusedException(
           ErrorCode.INVALID_PARTITIONS,
-          "Number of partitions: " + count + " (expected: <= " + MAX_PARTITIONS + ").");
+          "Number of partitions: " + count + " (the maximum is " + MAX_PARTITIONS + ").");
     }
   }
 
@@ -132,7 +131,9 @@ public final class ReplicaPlacement {
     }
   }
 
-  /** By id; rack by rack in turn when every broker has one, and as if none had otherwise. */
+  /**
+   * Orders brokers by alternating racks if all have a rack, and otherwise by ID with racks ignored.
+   */
   private static List<BrokerImage> ring(Collection<BrokerImage> brokers) {
     List<BrokerImage> byId =
         brokers.stream().sorted(Comparator.comparingInt(BrokerImage::id)).toList();

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which names a topic may have. */
+/** Validates topic names and defines the names of the internal topics. */
 public final class TopicNames {
-  /** The topic of committed offsets. */
+  /** The internal topic that stores committed offsets and group metadata. */
   public static final String CONSUMER_OFFSETS = "__consumer_offsets";
 
-  /** The topic of transactions. */
+  /** The internal topic that stores transaction state. */
   public static final String TRANSACTION_STATE = "__transaction_state";
 
-  /** The topic of what share groups have done. */
+  /** The internal topic that stores share group state. */
   public static final String SHARE_GROUP_STATE = "__share_group_state";
 
-  /** KRaft's metadata, which nobody may create. */
+  /** The KRaft metadata topic, which clients may not create. */
   public static final String CLUSTER_METADATA = "__cluster_metadata";
 
   private static final Set<String> INTERNAL =
@@ -26,12 +26,12 @@ public final class TopicNames {
 
   private TopicNames() {}
 
-  /** Whether a topic belongs to the brokers themselves. */
+  /** Returns whether the topic is one of the brokers' internal topics. */
   public static boolean isInternal(String name) {
     return INTERNAL.contains(name);
   }
 
-  /** What is wrong with a name; null when nothing is. */
+  /** Returns why the name is invalid, or null if it is valid. */
   public static @Nullable String objection(String name) {
     if (name.isEmpty()) {
       return "Topic name is invalid: the empty string is not allowed";
@@ -56,8 +56,8 @@ public final class TopicNames {
   }
 
   /**
-   * Fails unless a name is well-formed and no other topic's metrics would be taken for this one's:
-   * in their names a dot becomes an underscore.
+   * Checks that the name is valid and does not collide with an existing topic. Dots become
+   * underscores in metric names, so names that differ only in those collide.
    */
   static void check(String name, Collection<String> existing) throws RefusedException {
     checkForm(name);
@@ -77,7 +77,7 @@ public final class TopicNames {
     }
   }
 
-  /** Whether two names of equal length differ, and only in dots and underscores. */
+  /** Returns whether two names of equal length differ only in dots and underscores. */
   private static boolean collide(String name, String other) {
     for (int i = name.length() - 1; i >= 0; i--) {
       char a = name.charAt(i);
@@ -89,7 +89,7 @@ public final class TopicNames {
     return !name.equals(other);
   }
 
-  /** Fails unless a name is well-formed. */
+  /** Checks that the name is valid, without checking for collisions. */
   public static void checkForm(String name) throws RefusedException {
     String objection = objection(name);
     if (objection != null) {

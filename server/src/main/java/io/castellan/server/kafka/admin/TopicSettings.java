@@ -16,23 +16,23 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which settings a topic may have, and how they are changed. */
+/** Validates topic configs and applies incremental config changes. */
 public final class TopicSettings {
 
-  /** What is to happen to a setting; the code is the request's. */
+  /** An IncrementalAlterConfigs operation. The ordinal is the protocol code. */
   public enum Operation {
-    /** Give it a value. */
+    /** Sets the value. */
     SET,
-    /** Let it have the default again. */
+    /** Reverts to the default. */
     DELETE,
-    /** Add elements to its list. */
+    /** Appends elements to a list value. */
     APPEND,
-    /** Remove elements from its list. */
+    /** Removes elements from a list value. */
     SUBTRACT;
 
     private static final Operation[] BY_CODE = values();
 
-    /** The operation with this code; null when there is none. */
+    /** Returns the operation with this protocol code, or null. */
     public static @Nullable Operation fromCode(int code) {
       return code >= 0 && code < BY_CODE.length ? BY_CODE[code] : null;
     }
@@ -40,7 +40,7 @@ public final class TopicSettings {
 
   private TopicSettings() {}
 
-  /** Fails unless a topic may have these settings. */
+  /** Validates the config of a new topic. */
   public static void check(Map<String, String> config, Settings broker) throws RefusedException {
     try {
       checkLags(TopicConfig.settings(config, broker));
@@ -63,7 +63,7 @@ public final class TopicSettings {
     }
   }
 
-  /** Fails like {@link #check}, with the words of the requests that alter settings. */
+  /** Validates like {@link #check}, with the error messages of AlterConfigs. */
   public static void checkAltered(String topic, Map<String, String> config, Settings broker)
       throws RefusedException {
     for (String name : config.keySet()) {
@@ -84,11 +84,11 @@ public final class TopicSettings {
   }
 
   /**
-   * Change one setting.
+   * Applies one incremental change.
    *
-   * @param table the keys of what is changed, a topic or a broker
-   * @param config its own settings, which are changed
-   * @param value the operand; unused when the setting is deleted
+   * @param table the config definitions of the resource, a topic or a broker
+   * @param config the resource's config overrides; modified in place
+   * @param value the operand; unused for DELETE
    */
   public static void alter(
       ConfigTable table, Map<String, String> config, String name, Operation operation, String value)
@@ -113,7 +113,7 @@ public final class TopicSettings {
     }
   }
 
-  /** Each of the removed elements takes away its first occurrence. */
+  /** Removes the first occurrence of each given element. */
   private static List<String> subtract(List<String> list, List<String> removed) {
     Map<String, Integer> pending = new HashMap<>();
     removed.forEach(element -> pending.merge(element, 1, Integer::sum));
@@ -149,7 +149,7 @@ public final class TopicSettings {
     return elements;
   }
 
-  /** A copy that may be changed, in the order of the keys. */
+  /** Returns a mutable copy sorted by key. */
   public static Map<String, String> copy(Map<String, String> config) {
     return new TreeMap<>(config);
   }

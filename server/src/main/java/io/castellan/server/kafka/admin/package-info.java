@@ -1,9 +1,9 @@
 /**
- * What admin requests are judged by: names of topics, where replicas go, which settings are
- * allowed. Functions of what is asked and of the cluster's image; the handlers around them do the
- * rest.
+ * Validation for admin requests: topic names, replica placement, configs, quotas and features. The
+ * checks are functions of the request and the cluster image, and the handlers do the rest.
  *
- * <p>Errors carry stock's words, since tools print them and scripts look for them.
+ * <p>Error messages follow Apache Kafka's wording, because tools print them and scripts match on
+ * them.
  */
 @NullMarked
 package io.castellan.server.kafka.admin;

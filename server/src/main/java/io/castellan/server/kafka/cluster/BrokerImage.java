@@ -5,16 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A live broker.
+ * The metadata of a live broker.
  *
- * @param id its id
- * @param epoch czxid of its registration, by which a restarted broker is told from the old one
- *     (KIP-380)
- * @param endpoints where it listens
- * @param rack its rack; null for none
- * @param mayLackRecords whether its logs may lack what they had before it started; known to the
- *     controller only
- * @param leastInSync its own {@code min.insync.replicas}; known to the controller only
+ * @param epoch the czxid of its registration, which distinguishes a restarted broker from its
+ *     previous incarnation (KIP-380)
+ * @param rack null if it has none
+ * @param possibleDataLoss whether its logs may have lost records before it started; known only to
+ *     the controller
+ * @param minIsr its own {@code min.insync.replicas}; known only to the controller
  */
 public record BrokerImage(
     int id,
@@ -24,17 +22,16 @@ public record BrokerImage(
     boolean mayLackRecords,
     int leastInSync) {
 
-  /** Copies the list. */
   public BrokerImage {
     endpoints = List.copyOf(endpoints);
   }
 
-  /** A broker whose logs are as it left them. */
+  /** Creates the image of a broker without possible data loss. */
   public BrokerImage(int id, long epoch, List<BrokerEndpoint> endpoints, @Nullable String rack) {
     this(id, epoch, endpoints, rack, false, 1);
   }
 
-  /** Where it listens under this listener's name; null when it does not. */
+  /** Returns the endpoint of a listener, or null if the broker does not have it. */
   public @Nullable BrokerEndpoint endpoint(String listener) {
     for (int i = 0; i < endpoints.size(); i++) {
       if (endpoints.get(i).listener().equals(listener)) {
@@ -44,7 +41,7 @@ public record BrokerImage(
     return null;
   }
 
-  /** The same and, where it does not, where it listens under another name. */
+  /** Returns the endpoint of a listener, else that of the fallback listener, or null. */
   public @Nullable BrokerEndpoint endpoint(String listener, String otherwise) {
     BrokerEndpoint found = endpoint(listener);
     return found == null ? endpoint(otherwise) : found;

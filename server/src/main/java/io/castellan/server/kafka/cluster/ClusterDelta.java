@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What changes from one {@link ClusterImage} to the next; what is not mentioned stays. Filled by
- * one owner, then only read.
+ * The changes from one {@link ClusterImage} to the next. Anything not set stays unchanged. Built by
+ * one owner and read-only afterwards.
  */
 public final class ClusterDelta {
   private final Map<String, TopicImage> topics = new HashMap<>();
@@ -23,58 +23,57 @@ public final class ClusterDelta {
   private @Nullable SortedMap<Integer, BrokerImage> brokers;
   private @Nullable Integer controllerId;
 
-  /** All live brokers, in place of those before. */
+  /** Replaces the set of live brokers. */
   public void setBrokers(Map<Integer, BrokerImage> live) {
     brokers = new TreeMap<>(live);
   }
 
-  /** The controller; -1 for none. */
+  /** Sets the controller ID, or -1 for none. */
   public void setController(int brokerId) {
     controllerId = brokerId;
   }
 
-  /** A new topic, or one whose partitions have changed. */
+  /** Adds a topic or replaces its partitions. */
   public void putTopic(TopicImage topic) {
     removedTopics.remove(topic.name());
     topics.put(topic.name(), topic);
   }
 
-  /** A topic that is gone. */
   public void removeTopic(String topic) {
     topics.remove(topic);
     removedTopics.add(topic);
   }
 
-  /** A topic's settings, all of them. */
+  /** Replaces a topic's config. */
   public void putTopicConfig(String topic, Map<String, String> config) {
     topicConfigs.put(topic, config);
   }
 
-  /** A broker's settings, all of them; {@code <default>} stands for all brokers. */
+  /** Replaces a broker's config. The ID {@code <default>} is the cluster-wide default. */
   public void putBrokerConfig(String brokerId, Map<String, String> config) {
     brokerConfigs.put(brokerId, config);
   }
 
-  /** A user's settings, all of them. */
+  /** Replaces a user's config. */
   public void putUserConfig(String user, Map<String, String> config) {
     userConfigs.put(user, config);
   }
 
   /**
-   * The settings of a client, an address or a group, all of them.
+   * Replaces the config of a client, IP address or group.
    *
-   * @param path below {@code /config}, such as {@code users/alice/clients/app}
+   * @param path the path under {@code /config}, such as {@code users/alice/clients/app}
    */
   public void putEntityConfig(String path, Map<String, String> config) {
     entityConfigs.put(path, config);
   }
 
-  /** The features in use. */
+  /** Sets the finalized features. */
   public void setFeatures(FinalizedFeatures finalized) {
     features = finalized;
   }
 
-  /** Take up a later change. */
+  /** Merges a later delta into this one. */
   public void add(ClusterDelta later) {
     later.removedTopics.forEach(this::removeTopic);
     later.topics.values().forEach(this::putTopic);
@@ -93,7 +92,6 @@ public final class ClusterDelta {
     }
   }
 
-  /** Whether nothing changes. */
   public boolean isEmpty() {
     return topics.isEmpty()
         && removedTopics.isEmpty()
@@ -106,12 +104,11 @@ public final class ClusterDelta {
         && controllerId == null;
   }
 
-  /** Topics that are new or have changed, by name. */
+  /** Returns the new and changed topics by name. */
   public Map<String, TopicImage> topics() {
     return topics;
   }
 
-  /** Topics that are gone. */
   public Set<String> removedTopics() {
     return removedTopics;
   }
@@ -136,7 +133,7 @@ public final class ClusterDelta {
     return features;
   }
 
-  /** All live brokers by id; null when none came, went or changed. */
+  /** Returns all live brokers by ID, or null if they are unchanged. */
   public @Nullable SortedMap<Integer, BrokerImage> brokers() {
     return brokers;
   }

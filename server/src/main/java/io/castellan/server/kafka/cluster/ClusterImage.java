@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a broker knows of its cluster at one moment. Immutable and shared: event loops take one
- * image and answer a whole request from it.
+ * An immutable snapshot of the cluster metadata known to a broker. An event loop takes one image
+ * and serves a whole request from it.
  */
 public final class ClusterImage {
   private final String clusterId;
@@ -48,7 +48,7 @@ public final class ClusterImage {
     this.features = features;
   }
 
-  /** A cluster of which nothing is known but its id. */
+  /** Returns an image that contains only the cluster ID. */
   public static ClusterImage empty(String clusterId) {
     return new ClusterImage(
         clusterId,
@@ -63,91 +63,95 @@ public final class ClusterImage {
         FinalizedFeatures.UNKNOWN);
   }
 
-  /** The cluster's id. */
   public String clusterId() {
     return clusterId;
   }
 
-  /** The controller's broker id, or -1. */
+  /** Returns the controller's broker ID, or -1. */
   public int controllerId() {
     return controllerId;
   }
 
-  /** The live brokers by id; the same map until one of them is another. */
+  /** Returns the live brokers by ID. The same map instance is returned until a broker changes. */
   public SortedMap<Integer, BrokerImage> brokers() {
     return brokers;
   }
 
-  /** A live broker; null when there is none of this id. */
+  /** Returns the live broker with this ID, or null. */
   public @Nullable BrokerImage broker(int id) {
     return brokers.get(id);
   }
 
-  /** All topics by name, in no order; the same map until one is changed. */
+  /**
+   * Returns all topics by name, unordered. The same map instance is returned until a topic changes.
+   */
   public Map<String, TopicImage> topics() {
     return topics;
   }
 
-  /** A topic; null when it is not known. */
+  /** Returns the topic with this name, or null. */
   public @Nullable TopicImage topic(String name) {
     return topics.get(name);
   }
 
-  /** A topic; null when it is not known. */
+  /** Returns the topic with this ID, or null. */
   public @Nullable TopicImage topic(Uuid id) {
     String name = topicNames.get(id);
     return name == null ? null : topics.get(name);
   }
 
-  /** A partition; null when it is not known. */
+  /** Returns the partition, or null if it is unknown. */
   public @Nullable PartitionImage partition(String topic, int partition) {
     TopicImage known = topics.get(topic);
     return known == null ? null : known.partition(partition);
   }
 
-  /** The settings of every topic that has some, by name; the same map until one is changed. */
+  /**
+   * Returns the config overrides of all topics that have any. The same map instance is returned
+   * until one changes.
+   */
   public Map<String, Map<String, String>> topicConfigs() {
     return topicConfigs;
   }
 
-  /** A topic's own settings; empty when it has none. */
+  /** Returns a topic's config overrides, which may be empty. */
   public Map<String, String> topicConfig(String topic) {
     return topicConfigs.getOrDefault(topic, Map.of());
   }
 
   /**
-   * A broker's dynamic settings; empty when it has none.
+   * Returns a broker's dynamic config, which may be empty.
    *
-   * @param brokerId its id, or {@code <default>} for what holds for all of them
+   * @param brokerId the broker ID, or {@code <default>} for the cluster-wide default
    */
   public Map<String, String> brokerConfig(String brokerId) {
     return brokerConfigs.getOrDefault(brokerId, Map.of());
   }
 
-  /** The settings of every user that has some, by name. */
+  /** Returns the configs of all users that have one, by user name. */
   public Map<String, Map<String, String>> userConfigs() {
     return userConfigs;
   }
 
   /**
-   * The settings of clients, users' clients, addresses, groups and clients' metrics, by their path
-   * below {@code /config}, such as {@code groups/g}.
+   * Returns the configs of clients, user-client pairs, IP addresses, groups and client metrics, by
+   * their path under {@code /config}, such as {@code groups/g}.
    */
   public Map<String, Map<String, String>> entityConfigs() {
     return entityConfigs;
   }
 
-  /** A group's own settings; empty when it has none. */
+  /** Returns a group's config overrides, which may be empty. */
   public Map<String, String> groupConfig(String group) {
     return entityConfigs.getOrDefault("groups/" + EntityName.write(group), Map.of());
   }
 
-  /** The features that the cluster uses. */
+  /** Returns the finalized features. */
   public FinalizedFeatures features() {
     return features;
   }
 
-  /** The image after a change. */
+  /** Returns a new image with the delta applied. */
   public ClusterImage apply(ClusterDelta delta) {
     Map<String, TopicImage> newTopics = topics;
     Map<Uuid, String> newTopicNames = topicNames;
@@ -187,7 +191,7 @@ public final class ClusterImage {
     }
   }
 
-  /** An entity without settings is left out. */
+  /** Applies config changes and drops entities whose config is now empty. */
   private static Map<String, Map<String, String>> merge(
       Map<String, Map<String, String>> before, Map<String, Map<String, String>> changes) {
     if (changes.isEmpty()) {

@@ -9,34 +9,38 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a controller knows, shared by its roles. Owned by the controller. */
+/** The controller's view of the cluster, shared by its components. Owned by the controller. */
 final class ClusterState {
   final ControllerRules rules;
 
-  /** The live brokers. */
   final Map<Integer, BrokerImage> live = new TreeMap<>();
 
-  /** Live brokers that are about to stop, and are to lead nothing any more. */
+  /** Live brokers in controlled shutdown, which must not be elected leader. */
   final Set<Integer> leaving = new HashSet<>();
 
   final Map<String, TopicEntry> topics = new HashMap<>();
 
-  /** Topics that are to be deleted. */
+  /** Topics with a pending deletion request. */
   final Set<String> deleteRequests = new HashSet<>();
 
-  /** Replicas whose log directory has failed, by broker. */
+  /** Replicas in a failed log directory, by broker. */
   private final Map<Integer, Set<TopicPartition>> failed = new HashMap<>();
 
   ClusterState(ControllerRules rules) {
     this.rules = rules;
   }
 
-  /** Whether a replica can lead or follow: its broker lives, and so does its log. */
+  /**
+   * Returns whether a replica can lead or follow: its broker is live and its log directory has not
+   * failed.
+   */
   boolean isOnline(int broker, TopicPartition partition) {
     return live.containsKey(broker) && !isFailed(broker, partition);
   }
 
-  /** Which of some brokers live, and may lack what they had when they last ran. */
+  /**
+   * Returns those of the given brokers that are live and may have lost records since they last ran.
+   */
   Set<Integer> doubted(Set<Integer> brokers) {
     Set<Integer> doubted = new HashSet<>(brokers);
     doubted.removeIf(
@@ -47,7 +51,7 @@ final class ClusterState {
     return doubted;
   }
 
-  /** With fewer in sync than this, no replica of a partition acknowledges anything to acks=all. */
+  /** Returns the ISR size below which no replica of the partition acknowledges acks=all writes. */
   int leastInSync(PartitionEntry partition) {
     return rules
         .leastInSync()
@@ -59,7 +63,7 @@ final class ClusterState {
                 .toList());
   }
 
-  /** Whether a replica may be relied on for longer than until its broker has stopped. */
+  /** Returns whether the broker is not in controlled shutdown. */
   boolean isStaying(int broker) {
     return !leaving.contains(broker);
   }
@@ -70,9 +74,9 @@ final class ClusterState {
   }
 
   /**
-   * A replica's log has failed, or serves again.
+   * Marks a replica's log as failed or recovered.
    *
-   * @return whether that is news
+   * @return whether the state changed
    */
   boolean setFailed(int broker, TopicPartition partition, boolean isFailed) {
     return isFailed
@@ -80,14 +84,17 @@ final class ClusterState {
         : failed.containsKey(broker) && failed.getOrDefault(broker, Set.of()).remove(partition);
   }
 
-  /** A broker went: whatever of it had failed may be repaired when it comes back. */
+  /**
+   * Removes a broker that is gone, along with its failed replicas, which may be repaired when it
+   * returns.
+   */
   void forgetBroker(int broker) {
     failed.remove(broker);
     leaving.remove(broker);
     live.remove(broker);
   }
 
-  /** The replicas of a partition whose log directory has failed; in general none. */
+  /** Returns the partition's replicas that are in a failed log directory. */
   List<Integer> failedReplicas(PartitionEntry partition) {
     return failed.isEmpty()
         ? List.of()
@@ -96,7 +103,10 @@ final class ClusterState {
             .toList();
   }
 
-  /** Whether a topic's partitions are decided about: it has begun, and is not to be deleted. */
+  /**
+   * Returns whether the controller manages the topic's partitions: the topic has started and is not
+   * marked for deletion.
+   */
   boolean isRunning(TopicEntry topic) {
     return topic.begun && !topic.deleting && !deleteRequests.contains(topic.name);
   }

@@ -15,15 +15,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an elected controller decides: leaders, moves, the birth and the end of topics. One instance
- * lives from an election to the resignation. Pure, and owned by whoever feeds it: one thread.
+ * The decision logic of the elected controller: leader elections, ISR changes, reassignments, and
+ * topic creation and deletion. An instance lives from election to resignation. It is a pure state
+ * machine, owned by the one thread that feeds it events.
  *
- * <p>This is its door: each event goes to the roles that it concerns, {@link PartitionStates},
- * {@link Reassignments}, {@link IsrChanges}, {@link Elections} and {@link Deletions}, which share
- * one {@link ClusterState}; what they want done comes back as one {@link ControllerOutput}.
+ * <p>Each event is routed to {@link PartitionStates}, {@link Reassignments}, {@link IsrChanges},
+ * {@link Elections} or {@link Deletions}, which share a {@link ClusterState}. Their effects are
+ * returned as one {@link ControllerOutput}.
  */
 public final class Controller {
-  /** The leader epoch that tells a replica that its topic is being deleted. */
+  /** The sentinel leader epoch in a StopReplica request for a topic that is being deleted. */
   public static final int DELETED_EPOCH = -2;
 
   private final ClusterState cluster;
@@ -34,7 +35,6 @@ public final class Controller {
   private final Elections elections;
   private final Deletions deletions;
 
-  /** One that goes by these rules. */
   public Controller(ControllerRules rules) {
     this.cluster = new ClusterState(rules);
     this.topicWrites = new TopicWrites(cluster);
@@ -45,17 +45,17 @@ public final class Controller {
     this.deletions = new Deletions(cluster, reassignments);
   }
 
-  /** This controller's epoch. */
+  /** Returns the controller epoch. */
   public int epoch() {
     return cluster.rules.epoch();
   }
 
-  /** Whether a topic is known, be it visible to clients or not. */
+  /** Returns whether the topic exists, even if it is not visible to clients. */
   public boolean knowsTopic(String topic) {
     return cluster.topics.containsKey(topic);
   }
 
-  /** The topic of this id, be it visible to clients or not; null when there is none. */
+  /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
   public @Nullable String topicName(Uuid id) {
     for (TopicEntry topic : cluster.topics.values()) {
       if (id.equals(topic.id)) {
@@ -65,22 +65,24 @@ public final class Controller {
     return null;
   }
 
-  /** The names of all topics, be they visible to clients or not. */
+  /** Returns the names of all topics, including those not visible to clients. */
   public Set<String> topicNames() {
     return Set.copyOf(cluster.topics.keySet());
   }
 
-  /** Whether a topic is to be deleted. */
   public boolean isToBeDeleted(String topic) {
     return cluster.deleteRequests.contains(topic);
   }
 
-  /** Whether a topic is being deleted, and cannot be gone before a broker or a disk is back. */
+  /** Returns whether the topic's deletion is waiting for an offline broker or log directory. */
   public boolean isDeletionHeldUp(String topic) {
     return deletions.isHeldUp(topic);
   }
 
-  /** Whether no write of a partition is on its way; who waits for that sees it in the outputs. */
+  /**
+   * Returns whether the partition has no write in flight. Completion is reported in {@link
+   * ControllerOutput#settled()}.
+   */
   public boolean isSettled(TopicPartition topicPartition) {
     TopicEntry topic = cluster.topics.get(topicPartition.topic());
     PartitionEntry partition = cluster.find(topicPartition);
@@ -89,14 +91,17 @@ public final class Controller {
         || (partition.wanted == null && !topic.isBeingChanged(partition));
   }
 
-  /** How many replicas a partition has when nothing moves; 0 when there is no such partition. */
+  /**
+   * Returns the partition's replica count before any ongoing reassignment, or 0 if the partition
+   * does not exist.
+   */
   public int replicaCount(TopicPartition topicPartition) {
     return reassignments.replicaCount(topicPartition);
   }
 
   /**
-   * The election is won and the cluster has been read: tell every live replica what stands, and
-   * repair what does not.
+   * Takes over the cluster state read from ZooKeeper after the election. Sends every live replica
+   * its current state and fixes partitions that need a new leader or ISR.
    */
   public ControllerOutput start(
       Map<Integer, BrokerImage> brokers,
@@ -117,7 +122,7 @@ public final class Controller {
         });
   }
 
-  /** The set of live brokers changed. */
+  /** Handles a change in the set of live brokers. */
   public ControllerOutput onBrokers(Map<Integer, BrokerImage> brokers) {
     return on(
         output -> {
@@ -126,7 +131,8 @@ public final class Controller {
               (id, broker) -> {
                 BrokerImage now = brokers.get(id);
                 if (now == null || now.epoch() != broker.epoch()) {
-                  gone.add(id); // a restarted broker went, too: it has forgotten what it was told
+                  // A restarted broker counts as dead and new, because it lost its state.
+                  gone.add(id);
                 }
               });
           Set<Integer> arrived = new HashSet<>(brokers.keySet());
@@ -147,22 +153,24 @@ public final class Controller {
         });
   }
 
-  /** Topics that were not known have been found and read. */
+  /** Handles topics that were newly read from ZooKeeper. */
   public ControllerOutput onNewTopics(Collection<TopicSnapshot> snapshots) {
     return on(output -> addTopics(snapshots, output));
   }
 
-  /** A topic's znode changed; it may have more partitions. */
+  /** Handles a change of a topic's znode, which may add partitions. */
   public ControllerOutput onTopicChanged(String name, TopicZnode znode, int version) {
     return onTopic(
         name,
         (topic, output) -> {
           if (topic.writing) {
-            return; // what we write fails, if this is somebody else's, and it is read again
+            // If the change came from elsewhere, the pending write fails and the znode is read
+            // again.
+            return;
           }
           topic.version = version;
           if (cluster.deleteRequests.contains(name)) {
-            // What is about to be deleted does not grow any more: put back what stood before.
+            // A topic marked for deletion cannot grow, so restore its previous assignment.
             if (!topic.partitions.keySet().containsAll(znode.partitions().keySet())) {
               topicWrites.write(topic, output);
             }
@@ -175,13 +183,13 @@ public final class Controller {
         });
   }
 
-  /** A topic's settings have changed: it may have a leader now at the price of records. */
+  /** Handles a topic config change, which may enable unclean leader election. */
   public ControllerOutput onTopicConfig(String name) {
     return onTopic(
         name, (topic, output) -> states.settle(topic, topic.partitions.values(), output));
   }
 
-  /** What holds for topics without settings of their own has changed. */
+  /** Handles a change of the cluster-wide topic defaults. */
   public ControllerOutput onClusterConfig() {
     return on(
         output ->
@@ -191,7 +199,10 @@ public final class Controller {
                 .forEach(topic -> states.settle(topic, topic.partitions.values(), output)));
   }
 
-  /** Someone removed topics without asking: their replicas stop, and keep their logs. */
+  /**
+   * Handles topic znodes that were removed externally. The replicas are stopped but keep their
+   * logs.
+   */
   public ControllerOutput onTopicsGone(Collection<String> names) {
     return on(
         output -> {
@@ -203,7 +214,10 @@ public final class Controller {
               output.forget(topic.image(cluster));
               deletions.stopAll(topic, false, output);
               reassignments.onTopicGone(name, output);
-              topic.partitions.values().forEach(gone -> output.settled(gone.topicPartition));
+              topic
+                  .partitions
+                  .values()
+                  .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
               if (cluster.deleteRequests.contains(name)) {
                 deletions.onTopicDeleted(name);
                 output.write(new ControllerWrite.DropDeleteRequest(name));
@@ -213,16 +227,16 @@ public final class Controller {
         });
   }
 
-  /** There are wishes to delete topics. */
+  /** Handles topic deletion requests. */
   public ControllerOutput onDeleteRequests(Collection<String> names) {
     return on(output -> deletions.onRequests(names, output));
   }
 
   /**
-   * A topic's znode has been written.
+   * Handles the result of writing a topic's znode.
    *
-   * @param version its data version now; -1 when the write failed because someone else had changed
-   *     it, which {@link #onTopicChanged} will tell
+   * @param version the new data version, or -1 if the write failed on a concurrent change, which
+   *     {@link #onTopicChanged} then reports
    */
   public ControllerOutput onTopicWritten(String name, int version) {
     return onTopic(
@@ -249,8 +263,8 @@ public final class Controller {
   }
 
   /**
-   * A topic's znode could not be written, for it would be longer than ZooKeeper takes. What was to
-   * move stays where it is; {@link #onTopicChanged} lets the rest be tried again.
+   * Handles a topic znode write that exceeded ZooKeeper's size limit. Its reassignments are
+   * dropped, and {@link #onTopicChanged} retries the other changes.
    */
   public ControllerOutput onTopicTooLong(String name) {
     return onTopic(
@@ -258,7 +272,8 @@ public final class Controller {
         (topic, output) -> {
           List<PartitionEntry> refused = topicWrites.onTooLong(topic);
           reassignments.onRefused(refused, output);
-          states.settle(topic, refused, output); // they were left alone meanwhile
+          // These partitions were skipped while the write was pending.
+          states.settle(topic, refused, output);
           topicWrites.onWritten(topic, -1);
           refused.forEach(output::settledUnlessWanted);
           deletions.tryDelete(name, output);
@@ -266,15 +281,15 @@ public final class Controller {
   }
 
   /**
-   * A partition's state has been written as it was asked for.
+   * Handles a successful write of a partition's state.
    *
-   * @param version the znode's data version now
+   * @param version the znode's new data version
    */
   public ControllerOutput onStateWritten(TopicPartition topicPartition, int version) {
     return onStatesWritten(Map.of(topicPartition, version));
   }
 
-  /** Several states have been written together; see {@link #onStateWritten}. */
+  /** Handles a batch of successful state writes; see {@link #onStateWritten}. */
   public ControllerOutput onStatesWritten(Map<TopicPartition, Integer> versions) {
     return on(
         output ->
@@ -287,9 +302,9 @@ public final class Controller {
   }
 
   /**
-   * A partition's state could not be written because another one stands there.
+   * Handles a partition state write that failed on a version conflict.
    *
-   * @param found what was read instead; null when there is none
+   * @param found the state now in ZooKeeper, or null if there is none
    */
   public ControllerOutput onStateConflict(
       TopicPartition topicPartition, TopicSnapshot.@Nullable VersionedState found) {
@@ -300,8 +315,8 @@ public final class Controller {
   }
 
   /**
-   * A partition's state could not be written because something stands there that cannot be read.
-   * The partition stays as it is until another event concerns it, and nobody waits for it.
+   * Handles a partition state write that failed because the existing znode cannot be parsed. The
+   * partition stays unchanged until another event affects it, and its waiters are released.
    */
   public ControllerOutput onStateUnreadable(TopicPartition topicPartition) {
     return on(
@@ -315,7 +330,10 @@ public final class Controller {
                 output));
   }
 
-  /** A leader has written a state by itself, and said so; this is what was read. */
+  /**
+   * Handles a state that a leader wrote to ZooKeeper directly and announced with an ISR change
+   * notification.
+   */
   public ControllerOutput onIsrRead(
       TopicPartition topicPartition, TopicSnapshot.VersionedState read) {
     return on(
@@ -325,10 +343,10 @@ public final class Controller {
   }
 
   /**
-   * Leaders ask for other ISRs.
+   * Handles ISR change requests from partition leaders.
    *
-   * @param verdicts takes for each what is to be answered, or null: then ask again once the
-   *     partition is among those of {@link ControllerOutput#settled}
+   * @param resultConsumer receives the result of each request, or null if the request must be
+   *     resubmitted once its partition appears in {@link ControllerOutput#settled()}
    */
   public ControllerOutput onIsrAsked(
       Collection<IsrAsk> asks, BiConsumer<IsrAsk, @Nullable IsrVerdict> verdicts) {
@@ -336,10 +354,10 @@ public final class Controller {
   }
 
   /**
-   * A replica's log has been deleted, or could not be.
+   * Handles the result of deleting a replica's log.
    *
-   * @param deleted false when it could not: the topic then stays half deleted until the broker
-   *     comes back
+   * @param deleted false if the deletion failed; the topic then stays partly deleted until the
+   *     broker returns
    */
   public ControllerOutput onReplicaDeleted(
       int replica, TopicPartition topicPartition, boolean deleted) {
@@ -351,19 +369,20 @@ public final class Controller {
         });
   }
 
-  /** A topic's znodes are gone, as was asked for. */
+  /** Handles the completed deletion of a topic's znodes. */
   public ControllerOutput onTopicDeleted(String name) {
     return on(
         output -> {
           cluster.topics.remove(name);
           deletions.onTopicDeleted(name);
-          output.delta().removeTopic(name); // it is gone already: for whoever waits for its name
+          // Already removed from the image, but this wakes callers that wait for the name.
+          output.delta().removeTopic(name);
         });
   }
 
   /**
-   * A broker says that one of its log directories has failed, or serves again: ask it which
-   * replicas are left.
+   * Handles the failure or recovery of a broker's log directory. Resends LeaderAndIsr to learn
+   * which replicas are online.
    */
   public ControllerOutput onDirectoryFailed(int broker) {
     return on(
@@ -375,9 +394,9 @@ public final class Controller {
   }
 
   /**
-   * A broker has answered whether replicas of its have their logs.
+   * Handles a broker's report of which replicas are in a failed log directory.
    *
-   * @param failed by partition
+   * @param failed whether each partition's replica has failed
    */
   public ControllerOutput onReplicasAnswered(int broker, Map<TopicPartition, Boolean> failed) {
     return on(
@@ -396,8 +415,8 @@ public final class Controller {
   }
 
   /**
-   * A broker is about to stop: others are to lead what it leads. Once all its partitions have
-   * settled, {@link #ledBy} tells what could not be given away.
+   * Starts moving leadership away from a broker that is shutting down. Once its partitions have no
+   * pending writes, {@link #ledBy} returns those that could not be moved.
    */
   public ControllerOutput onLeaving(int broker) {
     return on(
@@ -409,8 +428,8 @@ public final class Controller {
   }
 
   /**
-   * A broker that was said to be {@link #onLeaving} stays after all: tell it again what it is,
-   * since its replicas may have been stopped.
+   * Reverts {@link #onLeaving} for a broker that keeps running. Resends its partition states,
+   * because its replicas may have been stopped.
    */
   public ControllerOutput onStaying(int broker) {
     return on(
@@ -425,58 +444,62 @@ public final class Controller {
         });
   }
 
-  /** Partitions with other replicas that a broker leads. */
+  /** Returns the replicated partitions that the broker leads. */
   public List<TopicPartition> ledBy(int broker) {
     return elections.ledBy(broker);
   }
 
-  /** Partitions of a broker of which a write is on its way. */
+  /** Returns the broker's partitions that have a write in flight. */
   public List<TopicPartition> unsettledOf(int broker) {
     return elections.unsettledOf(broker);
   }
 
-  /** A live broker's epoch; -1 when there is no such broker. */
+  /** Returns the epoch of a live broker, or -1 if it is not live. */
   public long brokerEpoch(int broker) {
     BrokerImage known = cluster.live.get(broker);
     return known == null ? -1 : known.epoch();
   }
 
-  /** Elections, of which {@link Elections#judge} tells the outcome once the partitions settled. */
+  /**
+   * Starts leader elections. {@link Elections#judge} returns the outcome once the partitions have
+   * no pending writes.
+   */
   public ControllerOutput onElection(ElectionType type, Collection<TopicPartition> partitions) {
     return on(output -> elections.hold(type, partitions, output));
   }
 
-  /** Who should lead, and does. */
   public Elections elections() {
     return elections;
   }
 
-  /** Moves that a tool wishes for through its znode. */
+  /** Handles reassignments requested through the {@code /admin/reassign_partitions} znode. */
   public ControllerOutput onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
     return on(output -> reassignments.onZnode(targets, output));
   }
 
   /**
-   * A move that was asked for; nothing when {@link #judge} has something against it.
+   * Handles a reassignment request. Does nothing if {@link #judge} rejects it.
    *
-   * @param target broker ids; null to give up the move that is under way
+   * @param target the target replicas, or null to cancel the ongoing reassignment
    */
   public ControllerOutput onReassignment(
       TopicPartition topicPartition, @Nullable List<Integer> target) {
     return on(output -> reassignments.onRequest(topicPartition, target, output));
   }
 
-  /** What stands against a move; null for nothing. */
+  /** Returns why a reassignment is invalid, or null if it is valid. */
   public @Nullable Objection judge(TopicPartition topicPartition, @Nullable List<Integer> target) {
     return reassignments.judge(topicPartition, target);
   }
 
-  /** Why the last move of a partition that was asked for has not begun; null if it has. */
+  /**
+   * Returns why the partition's last requested reassignment did not start, or null if it started.
+   */
   public @Nullable Objection refusal(TopicPartition topicPartition) {
     return reassignments.refusal(topicPartition);
   }
 
-  /** Returns what cannot proceed until brokers or their disks are back. */
+  /** Returns the operations that are waiting for offline brokers or log directories. */
   public List<Stall> stalls() {
     return Stall.of(cluster, deletions);
   }
@@ -486,7 +509,7 @@ public final class Controller {
     return new TreeSet<>(cluster.live.keySet());
   }
 
-  /** The moves that are under way. */
+  /** Returns the ongoing reassignments. */
   public Map<TopicPartition, TopicZnode.Assignment> reassignments() {
     return reassignments.underWay();
   }
@@ -507,24 +530,25 @@ public final class Controller {
                   partition.state = found.state();
                   partition.version = found.version();
                   partition.doubt(doubted);
-                  // Whoever gave up a move may have ended before it deleted what that had added.
+                  // The previous controller may have cancelled a reassignment without deleting the
+                  // added replicas.
                   partition.abandoned =
                       found.state().isr().stream()
                           .filter(id -> !partition.assignment.replicas().contains(id))
                           .toList();
                 }
               });
-      // Whoever began a move may have ended before the leader knew of the replicas that are added:
-      // it takes no notice of them in the epoch that it has.
+      // The previous controller may have started a reassignment without bumping the leader epoch,
+      // and the leader ignores added replicas until it is bumped.
       topic.partitions.values().forEach(p -> p.renew = p.assignment.isBeingReassigned());
       begin(topic, output);
     }
   }
 
   /**
-   * Make a topic run: all that its brokers are told carries its id, so one without waits until it
-   * has got one. One that is to be deleted runs no more: replicas that are gone already would be
-   * made anew, and clients see it again.
+   * Starts managing a topic. Requests to brokers carry the topic ID, so a topic without one waits
+   * until it is assigned. A topic marked for deletion is not started, because that would recreate
+   * deleted replicas and make it visible to clients again.
    */
   private void begin(TopicEntry topic, ControllerOutput output) {
     if (cluster.deleteRequests.contains(topic.name)) {
@@ -543,7 +567,10 @@ public final class Controller {
     }
   }
 
-  /** First what they lead, for which clients wait. */
+  /**
+   * Reconciles the partitions on these brokers, starting with those they lead, because clients are
+   * waiting for them.
+   */
   private void settleReplicasOf(Set<Integer> brokers, ControllerOutput output) {
     if (!brokers.isEmpty()) {
       settle(p -> p.state != null && brokers.contains(p.state.leader()), output);
@@ -577,7 +604,10 @@ public final class Controller {
     void on(TopicEntry topic, ControllerOutput output);
   }
 
-  /** What happened to a partition may let its topic's deletion begin. */
+  /**
+   * Applies an event to a partition, then retries a topic deletion that the event may have
+   * unblocked.
+   */
   private void onPartition(
       TopicPartition topicPartition, Consumer<PartitionEntry> event, ControllerOutput output) {
     PartitionEntry partition = cluster.find(topicPartition);

@@ -10,27 +10,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows from one event. To be carried out in this order: tell the replicas of their
- * partitions, let every broker know, stop replicas, write. Filled by the controller, then only
- * read.
+ * The effects of one controller event. They must be executed in this order: LeaderAndIsr,
+ * UpdateMetadata, StopReplica, ZooKeeper writes. Built by the controller and read-only afterwards.
  */
 public final class ControllerOutput {
 
   /**
-   * A replica that is to stop.
+   * An instruction to stop one replica.
    *
-   * @param brokerId where
-   * @param topicPartition what
-   * @param leaderEpoch of the decision; -2 when the topic is being deleted
-   * @param delete whether its log goes too; {@link Controller#onReplicaDeleted} is told then
+   * @param leaderEpoch the current leader epoch, or -2 if the topic is being deleted
+   * @param delete whether to delete the log too, which is confirmed through {@link
+   *     Controller#onReplicaDeleted}
    */
   public record StopReplica(
       int brokerId, TopicPartition topicPartition, int leaderEpoch, boolean delete) {}
 
   /**
-   * One of the writes gives a partition another leader.
+   * A leader change made by one of the writes.
    *
-   * @param unclean whether that one was not in sync, and may lack records
+   * @param unclean whether the new leader was outside the ISR and may lack records
    */
   public record NewLeader(TopicPartition topicPartition, int leader, boolean unclean) {}
 
@@ -64,46 +62,51 @@ public final class ControllerOutput {
     newLeaders.add(new NewLeader(partition, leader, unclean));
   }
 
-  /** A topic has changed; how it looks when the event has been dealt with is what counts. */
+  /** Marks a topic as changed. Its image is taken when the event has been fully processed. */
   void show(TopicEntry topic) {
     shown.put(topic.name, topic);
   }
 
-  /** A topic is not to be seen any more. */
+  /** Removes a topic from the cluster metadata. */
   public void forget(TopicImage topic) {
     shown.remove(topic.name());
     delta.removeTopic(topic.name());
     forgotten.add(topic);
   }
 
-  /** A topic's deletion has begun, and ends only when these brokers are back. */
+  /** Records that a topic's deletion cannot finish until these brokers are back. */
   void deletionAwaits(String topic, Set<Integer> brokers) {
     heldUp.put(topic, brokers);
   }
 
-  /** No write of a partition is on its way any more. */
-  void settled(TopicPartition partition) {
+  /** Records that the partition no longer has a write in flight. */
+  void markWriteCompleted(TopicPartition partition) {
     settled.add(partition);
   }
 
-  /** The same, if it is so. */
   void settledUnlessWanted(@Nullable PartitionEntry partition) {
     if (partition != null && partition.wanted == null) {
       settled.add(partition.topicPartition);
     }
   }
 
-  /** Who would lead may have lost records, and others have them. */
-  void passedOver(TopicPartition partition) {
+  /**
+   * Records that a leader candidate was skipped because it may have lost records that other
+   * replicas have.
+   */
+  void addSkippedLeaderCandidate(TopicPartition partition) {
     passedOver.add(partition);
   }
 
-  /** A leader would have had a broker in sync that has started again since it was. */
-  void keptOut(TopicPartition partition) {
+  /**
+   * Records that an ISR change was rejected because a proposed member has restarted since it caught
+   * up.
+   */
+  void addRejectedIsrExpansion(TopicPartition partition) {
     keptOut.add(partition);
   }
 
-  /** The event has been dealt with. */
+  /** Completes the output by adding the changed topics to the delta. */
   ControllerOutput finished(ClusterState cluster) {
     for (TopicEntry topic : shown.values()) {
       if (topic.hasLed() && !topic.deleting) {
@@ -114,58 +117,61 @@ public final class ControllerOutput {
     return this;
   }
 
-  /** What each broker is told of its partitions, by broker id: LeaderAndIsr. */
+  /** Returns the LeaderAndIsr updates by broker ID. */
   public Map<Integer, List<PartitionDecision>> decisions() {
     return decisions;
   }
 
-  /** What every broker is to know: UpdateMetadata. */
+  /** Returns the metadata changes to send to all brokers with UpdateMetadata. */
   public ClusterDelta delta() {
     return delta;
   }
 
-  /** Topics that nobody is to know any more, as they were. */
+  /** Returns the last images of the topics that brokers must drop from their metadata. */
   public List<TopicImage> forgotten() {
     return forgotten;
   }
 
-  /** Topics whose deletion ends only when some brokers are back: these, by topic. */
+  /** Returns the brokers that each blocked topic deletion is waiting for. */
   public Map<String, Set<Integer>> heldUp() {
     return heldUp;
   }
 
-  /** Replicas that are to stop, in order: StopReplica. */
+  /** Returns the StopReplica instructions in order. */
   public List<StopReplica> stops() {
     return stops;
   }
 
-  /** What is to be written, in order. */
+  /** Returns the ZooKeeper writes in order. */
   public List<ControllerWrite> writes() {
     return writes;
   }
 
-  /** The partitions that get other leaders by what is to be written. */
+  /** Returns the leader changes that the writes make. */
   public List<NewLeader> newLeaders() {
     return newLeaders;
   }
 
   /**
-   * Partitions where a replica in sync is not to lead, as it may have lost records that others
-   * have.
+   * Returns the partitions where an ISR member was not elected because it may have lost records
+   * that other replicas have.
    */
   public List<TopicPartition> passedOver() {
     return passedOver;
   }
 
   /**
-   * Partitions whose leaders asked for a broker in the ISR that has started again since it had
-   * caught up, and may have lost some of that.
+   * Returns the partitions whose leader proposed an ISR member that has restarted since it caught
+   * up and may have lost records.
    */
   public List<TopicPartition> keptOut() {
     return keptOut;
   }
 
-  /** Partitions of which no write is on its way any more: who waited for that may look again. */
+  /**
+   * Returns the partitions that no longer have a write in flight, so that their waiters can
+   * proceed.
+   */
   public List<TopicPartition> settled() {
     return settled;
   }

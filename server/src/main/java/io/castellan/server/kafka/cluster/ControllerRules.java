@@ -7,16 +7,15 @@ import java.util.function.Supplier;
 import java.util.function.ToIntBiFunction;
 
 /**
- * What a controller goes by.
+ * The config and callbacks of the controller state machine.
  *
- * @param brokerId this broker
- * @param epoch of this controller
- * @param topicIds whether topics are to have ids
- * @param deletionAllowed {@code delete.topic.enable}
- * @param uncleanAllowed whether a topic would rather lose records than wait for the ISR
- * @param leastInSync the smallest {@code min.insync.replicas} of a topic that any of these brokers
- *     may go by as a partition's leader
- * @param newTopicId gives a new id
+ * @param epoch the controller epoch
+ * @param assignTopicIds whether topics get IDs
+ * @param deleteTopicEnabled {@code delete.topic.enable}
+ * @param uncleanElectionEnabled whether a topic allows unclean leader election
+ * @param minIsr the smallest {@code min.insync.replicas} that any of the given brokers would apply
+ *     as leader of the topic
+ * @param newTopicId generates a topic ID
  */
 public record ControllerRules(
     int brokerId,

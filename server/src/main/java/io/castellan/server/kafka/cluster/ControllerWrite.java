@@ -8,52 +8,55 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Something that the controller wants written into ZooKeeper, under the check of its epoch. The
- * controller is told of every outcome but where it says otherwise.
+ * A ZooKeeper write by the controller, fenced by its controller epoch. The result is reported back
+ * to the controller unless noted otherwise.
  */
 public sealed interface ControllerWrite {
 
   /**
-   * Replace a topic's assignment. Answered by {@link Controller#onTopicWritten}.
+   * Replaces a topic's assignment. The result goes to {@link Controller#onTopicWritten}.
    *
-   * @param version the data version that the topic's znode must have
+   * @param version the expected data version of the topic's znode
    */
   record SetTopic(String topic, TopicZnode znode, int version) implements ControllerWrite {}
 
   /**
-   * Create the states of new partitions. Each is answered by {@link Controller#onStateWritten} or
-   * {@link Controller#onStateConflict}.
+   * Creates the state znodes of new partitions. Each result goes to {@link
+   * Controller#onStateWritten} or {@link Controller#onStateConflict}.
    *
-   * @param states by partition
+   * @param states the states by partition index
    */
   record CreateStates(String topic, Map<Integer, PartitionStateZnode> states)
       implements ControllerWrite {}
 
   /**
-   * Replace a partition's state. Answered as {@link CreateStates}.
+   * Replaces a partition's state. The result is reported as for {@link CreateStates}.
    *
-   * @param version the data version that the state's znode must have
+   * @param version the expected data version of the state znode
    */
   record SetState(TopicPartition topicPartition, PartitionStateZnode state, int version)
       implements ControllerWrite {}
 
   /**
-   * Delete a topic: first its assignment and states, then its settings, then the wish to delete it.
-   * Answered by {@link Controller#onTopicDeleted}.
+   * Deletes a topic's assignment and states, then its config, then its deletion request. The result
+   * goes to {@link Controller#onTopicDeleted}.
    *
    * @param partitions the partitions that may have znodes
    */
   record DeleteTopic(String topic, Set<Integer> partitions) implements ControllerWrite {}
 
   /**
-   * Replace the moves that a tool asked for through its znode by those that are not done yet, or
-   * delete the znode when all are. Not answered.
+   * Rewrites the reassignment znode with the unfinished reassignments, or deletes it if there are
+   * none. No result is reported.
    */
   record SetReassignments(Map<TopicPartition, List<Integer>> targets) implements ControllerWrite {}
 
-  /** Tell a tool that its preferred elections have been held, by deleting their znode. */
+  /**
+   * Deletes the preferred replica election znode, which signals to the tool that the elections are
+   * done.
+   */
   record DropElections() implements ControllerWrite {}
 
-  /** Take back the wish to delete a topic. Not answered. */
+  /** Removes a topic's deletion request. No result is reported. */
   record DropDeleteRequest(String topic) implements ControllerWrite {}
 }

@@ -11,9 +11,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * The end of topics: first nobody sees a topic any more, then every replica's log is deleted, and
- * when all brokers have said so, its znodes. A broker that is down holds up the last step only: it
- * is told to delete its logs when it is back. Part of the {@link Controller}.
+ * Deletes topics in three steps: hide the topic from clients, delete every replica's log, and
+ * delete the znodes once all brokers have confirmed. An offline broker blocks only the last step
+ * and deletes its logs when it returns. Part of the {@link Controller}.
  */
 final class Deletions {
   private final ClusterState cluster;
@@ -27,7 +27,7 @@ final class Deletions {
     this.reassignments = reassignments;
   }
 
-  /** There are wishes to delete topics. */
+  /** Handles topic deletion requests. */
   void onRequests(Collection<String> names, ControllerOutput output) {
     for (String name : names) {
       if (!cluster.rules.deletionAllowed() || !cluster.topics.containsKey(name)) {
@@ -38,13 +38,13 @@ final class Deletions {
     }
   }
 
-  /** An earlier controller may have begun with any of them. */
+  /** Resumes all requested deletions, which a previous controller may have started. */
   void tryAll(ControllerOutput output) {
     cluster.deleteRequests.forEach(topic -> tryDelete(topic, output));
   }
 
   /**
-   * Begin to delete a topic, once no write of ours is on its way: it would recreate what we delete.
+   * Starts deleting a topic unless it has a write in flight, which could recreate a deleted znode.
    */
   void tryDelete(String name, ControllerOutput output) {
     TopicEntry topic = cluster.topics.get(name);
@@ -69,9 +69,9 @@ final class Deletions {
   }
 
   /**
-   * Stop a topic's replicas, and delete their logs or keep them.
+   * Stops a topic's replicas and optionally deletes their logs.
    *
-   * @return what all of them are to do, also those that are down
+   * @return the instructions for all replicas, including offline ones
    */
   Set<StopReplica> stopAll(TopicEntry topic, boolean delete, ControllerOutput output) {
     Set<StopReplica> stops = new HashSet<>();
@@ -89,8 +89,9 @@ final class Deletions {
   }
 
   /**
-   * Brokers have come, or logs of theirs serve again: they are asked for what they have not
-   * confirmed. One whose process lived on while it was away shows the topics still.
+   * Resends unconfirmed deletions to brokers that have returned or recovered a log directory. The
+   * topics are also removed from the metadata again, because a broker that only lost its session
+   * still has them.
    */
   void tellArrived(Set<Integer> arrived, ControllerOutput output) {
     if (arrived.isEmpty()) {
@@ -106,12 +107,15 @@ final class Deletions {
         });
   }
 
-  /** Whether a topic's deletion has begun, and cannot end before a broker or a disk is back. */
+  /** Returns whether the topic's deletion is waiting for an offline broker or log directory. */
   boolean isHeldUp(String topic) {
     return open.getOrDefault(topic, Set.of()).stream().anyMatch(this::isHeldUp);
   }
 
-  /** Passes on each replica whose deletion waits for a broker or a disk. */
+  /**
+   * Calls the action for each replica whose deletion is waiting for an offline broker or log
+   * directory.
+   */
   void forEachHeldUp(Consumer<StopReplica> each) {
     open.values().forEach(stops -> stops.stream().filter(this::isHeldUp).forEach(each));
   }
@@ -120,12 +124,12 @@ final class Deletions {
     return !cluster.isOnline(stop.brokerId(), stop.topicPartition());
   }
 
-  /** Whether replicas of a topic have yet to confirm that they are gone. */
+  /** Returns whether any replica of the topic has yet to confirm its deletion. */
   boolean isOpen(String topic) {
     return open.containsKey(topic);
   }
 
-  /** A replica's log is gone. */
+  /** Handles the confirmed deletion of a replica's log. */
   void onDeleted(int replica, TopicPartition topicPartition, ControllerOutput output) {
     Set<StopReplica> stops = open.get(topicPartition.topic());
     if (stops != null
@@ -143,7 +147,10 @@ final class Deletions {
     }
   }
 
-  /** A topic's znodes are gone, by our own hand or another's. */
+  /**
+   * Clears the deletion state of a topic whose znodes were removed by this controller or
+   * externally.
+   */
   void onTopicDeleted(String name) {
     open.remove(name);
     cluster.deleteRequests.remove(name);

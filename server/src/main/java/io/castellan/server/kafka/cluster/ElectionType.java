@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.cluster;
 
-/** Which leader an election that somebody asks for is to bring (KIP-460). */
+/** The type of a requested leader election (KIP-460). */
 public enum ElectionType {
-  /** The first of the replicas, if it is in sync. */
+  /** Elects the first assigned replica if it is in the ISR. */
   PREFERRED,
-  /** Any live replica where none in sync lives, at the price of records. */
+  /** Elects any live replica if no ISR member is live, which may lose records. */
   UNCLEAN
 }

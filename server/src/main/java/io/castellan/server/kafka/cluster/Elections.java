@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Elections that somebody asks for, and the balance of leaders. Part of the {@link Controller}. */
+/**
+ * Handles requested leader elections and detects leader imbalance. Part of the {@link Controller}.
+ */
 public final class Elections {
   private static final int PERCENT = 100;
 
@@ -33,7 +35,7 @@ public final class Elections {
     }
   }
 
-  /** Whether an election would have another outcome than the leader that is. */
+  /** Returns whether the current leader does not already satisfy this type of election. */
   private static boolean isNeeded(ElectionType type, PartitionEntry partition) {
     PartitionStateZnode state = partition.state;
     return state != null
@@ -44,10 +46,10 @@ public final class Elections {
   }
 
   /**
-   * What is to be said of an election before it is held, and afterwards.
+   * Returns the status of an election, before or after it is run.
    *
-   * @return {@code ELECTION_NOT_NEEDED} when the wish is fulfilled: {@code NONE} is what a client
-   *     is told of that afterwards
+   * @return {@code ELECTION_NOT_NEEDED} if the desired leader is in place; after an election,
+   *     clients get {@code NONE} for it
    */
   public ErrorCode judge(ElectionType type, TopicPartition topicPartition) {
     PartitionEntry partition = cluster.find(topicPartition);
@@ -64,16 +66,16 @@ public final class Elections {
         : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
   }
 
-  /** All partitions for which an election would change something. */
+  /** Returns all partitions whose current leader does not satisfy this type of election. */
   public List<TopicPartition> needed(ElectionType type) {
     return partitions(partition -> isNeeded(type, partition));
   }
 
   /**
-   * Partitions whose preferred leaders do not lead though they could, of those brokers of which too
-   * many are led by others.
+   * Returns the partitions that could move back to their preferred leader, for brokers whose leader
+   * imbalance exceeds the threshold.
    *
-   * @param percentage how many of a broker's may be
+   * @param percentage the allowed imbalance per broker
    */
   public List<TopicPartition> unbalanced(int percentage) {
     Map<Integer, Integer> preferred = new HashMap<>();

@@ -3,16 +3,15 @@ package io.castellan.server.kafka.cluster;
 import java.util.Map;
 
 /**
- * The features that the whole cluster has agreed on (KIP-584).
+ * The finalized feature levels of the cluster (KIP-584).
  *
- * @param epoch grows with every change; -1 while nothing is known
- * @param levels those in use, by feature
+ * @param epoch increases with every change; -1 while unknown
+ * @param levels the finalized level of each feature
  */
 public record FinalizedFeatures(long epoch, Map<String, Integer> levels) {
-  /** Nothing is known yet. */
+  /** The value before the features have been read. */
   public static final FinalizedFeatures UNKNOWN = new FinalizedFeatures(-1, Map.of());
 
-  /** Copies the map. */
   public FinalizedFeatures {
     levels = Map.copyOf(levels);
   }

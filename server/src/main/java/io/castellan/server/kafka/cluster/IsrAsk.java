@@ -4,17 +4,16 @@ import io.castellan.server.kafka.TopicPartition;
 import java.util.List;
 
 /**
- * A leader's wish for another ISR: AlterPartition (KIP-497).
+ * A leader's request to change the ISR of one partition, as sent in AlterPartition (KIP-497).
  *
- * @param leader the asking broker
- * @param isr broker ids
- * @param brokerEpochs of the same brokers, the registrations that they fetch under (KIP-903); -1
- *     for one that is not known; empty when the leader does not say
- * @param leaderEpoch the asking leader's
- * @param partitionEpoch version of the state that the wish is based on
+ * @param leader the requesting broker
+ * @param isr the proposed ISR
+ * @param brokerEpochs the broker epoch that each proposed member fetched with (KIP-903), or -1 if
+ *     unknown; empty if the leader sends none
+ * @param partitionEpoch the version of the state that the request is based on
  * @param recovering whether the leader is still recovering from an unclean election
- * @param awaitsEpoch whether the leader, once refused, changes its ISR no more until it has another
- *     epoch; Kafka's did so before 3.3
+ * @param needsEpochBumpOnFailure whether the leader stops changing its ISR after a rejection until
+ *     it gets a new leader epoch, as Apache Kafka did before 3.3
  */
 public record IsrAsk(
     TopicPartition topicPartition,
@@ -25,7 +24,6 @@ public record IsrAsk(
     int partitionEpoch,
     boolean recovering,
     boolean awaitsEpoch) {
-  /** Copies the lists. */
   public IsrAsk {
     isr = List.copyOf(isr);
     brokerEpochs = List.copyOf(brokerEpochs);

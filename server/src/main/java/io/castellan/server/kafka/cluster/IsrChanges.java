@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What leaders ask of their partitions' ISR. Part of the {@link Controller}.
+ * Processes ISR change requests from partition leaders. Part of the {@link Controller}.
  *
- * <p>A wish is judged against what stands. One that may be fulfilled is written, and judged again
- * afterwards: a repetition of what stands is a success, whoever wrote it, so that a lost answer and
- * a lost write need no memory.
+ * <p>A request is validated against the current state, written if valid, and then validated again.
+ * A request that equals the current state succeeds regardless of who wrote that state, so lost
+ * responses and lost writes need no bookkeeping.
  */
 final class IsrChanges {
   private final ClusterState cluster;
@@ -23,26 +23,27 @@ final class IsrChanges {
   }
 
   /**
-   * Judge a wish, and begin to fulfil it when it is sound.
+   * Validates a request and starts the write if it is valid.
    *
-   * @return null when a write of the partition is on its way: ask again once it has settled
+   * @return null if the partition has a write in flight; resubmit the request when it completes
    */
   @Nullable IsrVerdict ask(IsrAsk ask, ControllerOutput output) {
     TopicEntry topic = cluster.topics.get(ask.topicPartition().topic());
     PartitionEntry partition = cluster.find(ask.topicPartition());
     PartitionStateZnode state = partition == null ? null : partition.state;
     if (topic != null && !topic.begun) {
-      // It waits for its id. A stock leader asks again only who does not call it unknown.
+      // The topic is waiting for its ID. An Apache Kafka leader would not retry after
+      // UNKNOWN_TOPIC_OR_PARTITION.
       return new IsrVerdict(ErrorCode.NOT_CONTROLLER, null, -1);
     }
     if (topic == null || partition == null || state == null || !cluster.isRunning(topic)) {
       return new IsrVerdict(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, -1);
     }
     if (partition.wanted != null || topic.isBeingChanged(partition)) {
-      return null; // who joins now might be a replica no more when that is written
+      return null; // The pending write may remove the joining replica from the assignment.
     }
     if (partition.unreadable) {
-      partition.unreadable = false; // the leader asks again after a while, and it is tried again
+      partition.unreadable = false; // The leader retries later, which retries the write.
       return new IsrVerdict(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }
     PartitionStateZnode asked =
@@ -51,7 +52,7 @@ final class IsrChanges {
     ErrorCode error = judge(ask, asked, partition, state);
     if (error != null) {
       if (error == ErrorCode.INELIGIBLE_REPLICA && countsOnFormerLife(ask)) {
-        output.keptOut(ask.topicPartition());
+        output.addRejectedIsrExpansion(ask.topicPartition());
       }
       if (error == ErrorCode.INELIGIBLE_REPLICA && ask.awaitsEpoch()) {
         states.renew(topic, partition, output);
@@ -65,11 +66,11 @@ final class IsrChanges {
     return null;
   }
 
-  /** What is to be answered; null when the wish is to be written. */
+  /** Returns the error code to respond with, or null if the proposed state should be written. */
   private @Nullable ErrorCode judge(
       IsrAsk ask, PartitionStateZnode asked, PartitionEntry partition, PartitionStateZnode state) {
     if (ask.leaderEpoch() > state.leaderEpoch() || ask.partitionEpoch() > partition.version) {
-      return ErrorCode.NOT_CONTROLLER; // the leader has heard of a later one than we are
+      return ErrorCode.NOT_CONTROLLER; // The leader has heard from a newer controller.
     }
     if (ask.leaderEpoch() < state.leaderEpoch()) {
       return ErrorCode.FENCED_LEADER_EPOCH;
@@ -80,7 +81,8 @@ final class IsrChanges {
     if (ask.partitionEpoch() < partition.version) {
       return ErrorCode.INVALID_UPDATE_VERSION;
     }
-    // KIP-704: until the leader has recovered it is alone, and once it has, it stays so.
+    // KIP-704: a recovering leader is the only ISR member, and a recovered leader cannot become
+    // recovering again.
     if (ask.leader() != state.leader()
         || !ask.isr().contains(ask.leader())
         || (ask.recovering() && (ask.isr().size() > 1 || !state.recovering()))) {
@@ -96,8 +98,8 @@ final class IsrChanges {
   }
 
   /**
-   * Who joins must be a replica, live, and not about to stop; and it must be the same life of the
-   * broker that has fetched.
+   * Returns whether every proposed member is an online replica with a current broker epoch. A
+   * joining member must also not be shutting down.
    */
   private boolean areEligible(IsrAsk ask, PartitionEntry partition, PartitionStateZnode state) {
     List<Integer> isr = ask.isr();
@@ -124,8 +126,8 @@ final class IsrChanges {
   }
 
   /**
-   * Whether a member has started again since it fetched what the leader counts on (KIP-903): it may
-   * have lost that.
+   * Returns whether a proposed member has restarted since its last fetch, and so may have lost
+   * records (KIP-903).
    */
   private boolean isFormerLife(IsrAsk ask, int index) {
     BrokerImage broker = cluster.live.get(ask.isr().get(index));

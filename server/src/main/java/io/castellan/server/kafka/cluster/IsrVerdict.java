@@ -5,11 +5,11 @@ import io.castellan.server.kafka.znodes.PartitionStateZnode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a controller says to {@link IsrAsk}.
+ * The controller's response to an {@link IsrAsk}.
  *
- * @param error {@code NONE} when the state stands as it was asked for
- * @param state what stands; null when nothing is known of it
- * @param partitionEpoch its version
+ * @param error {@code NONE} if the requested state is in effect
+ * @param state the current state, or null if it is unknown
+ * @param partitionEpoch the version of that state
  */
 public record IsrVerdict(
     ErrorCode error, @Nullable PartitionStateZnode state, int partitionEpoch) {}

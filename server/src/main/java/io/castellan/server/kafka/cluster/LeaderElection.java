@@ -7,21 +7,21 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who leads a partition: the rules, as functions of what is known.
+ * The rules for electing a partition's leader and shrinking its ISR, as pure functions.
  *
- * @param replicas who may lead or be in sync, in order of preference
- * @param online whether a replica lives
- * @param staying whether a live one's broker is not about to stop
- * @param controllerEpoch for the states that come of it
+ * @param replicas the replicas that may lead or be in the ISR, in order of preference
+ * @param online whether a replica is online
+ * @param notShuttingDown whether a replica's broker is not in controlled shutdown
+ * @param controllerEpoch the epoch to put in new states
  */
 record LeaderElection(
     List<Integer> replicas, IntPredicate online, IntPredicate staying, int controllerEpoch) {
 
   /**
-   * The first state of a partition: the first live replica leads, all live ones are in sync;
-   * without those that are about to stop, unless there are no others.
+   * Returns the initial state of a partition: all online replicas are in the ISR and the first one
+   * leads. Replicas that are shutting down are used only if there are no others.
    *
-   * @return null when no replica is live
+   * @return null if no replica is online
    */
   @Nullable PartitionStateZnode first() {
     List<Integer> isr = stayingIfAny(replicas.stream().filter(online::test).toList());
@@ -36,9 +36,9 @@ record LeaderElection(
   }
 
   /**
-   * Whether a state is as it should be, so that none of the rules below would change it: all in
-   * sync live and stay, one of them leads, and nobody else is eligible. Most partitions are like
-   * that whenever they are looked at, and a controller that takes over looks at all of them.
+   * Returns whether no rule would change the state: all ISR members are online and not shutting
+   * down, one of them leads, and there are no eligible leader replicas. This is the fast path for
+   * most partitions, all of which a new controller checks.
    */
   boolean isSettled(PartitionStateZnode state) {
     List<Integer> isr = state.isr();
@@ -52,13 +52,13 @@ record LeaderElection(
   }
 
   /**
-   * The state after brokers have come or gone: those that are down or about to stop leave the ISR,
-   * unless that would empty it, for its members alone have all that was acknowledged; and a leader
-   * that is not in it any more is replaced by the first replica that is, or, if data loss is
-   * allowed, by the first live replica, an eligible one before others, which has to recover first
-   * (KIP-704).
+   * Returns the state after brokers have joined or left. Replicas that are offline or shutting down
+   * leave the ISR unless it would become empty, because only its members have all acknowledged
+   * records. A leader outside the ISR is replaced by the first replica in it. If no ISR member is
+   * online and unclean election is allowed, the first online replica is elected, eligible leader
+   * replicas first, and starts as recovering (KIP-704).
    *
-   * @return the very state that was given when nothing changes
+   * @return the same instance if nothing changes
    */
   PartitionStateZnode repair(PartitionStateZnode state, boolean unclean) {
     List<Integer> alive =
@@ -78,14 +78,12 @@ record LeaderElection(
   }
 
   /**
-   * The state without those members of the ISR whose logs may have lost records since (KIP-966).
-   * Where no other member is left, those take their place who were in sync until fewer were than
-   * {@code min.insync.replicas}, and have what was acknowledged to acks=all. Whether they live
-   * makes no difference: who waits for them loses nothing, and an unclean election ends the
-   * waiting.
+   * Removes the ISR members that may have lost records (KIP-966). If none is left, the eligible
+   * leader replicas take their place, because they have everything acknowledged with acks=all. They
+   * need not be online: waiting for them loses nothing, and an unclean election ends the wait.
    *
-   * @param doubted who may have lost records
-   * @return the very state that was given where nobody is left to take their place
+   * @param dataLossSuspects the replicas that may have lost records
+   * @return the same instance if no replica can take their place
    */
   PartitionStateZnode trust(PartitionStateZnode state, Set<Integer> doubted) {
     if (state.isr().stream().noneMatch(doubted::contains)) {
@@ -103,12 +101,11 @@ record LeaderElection(
   }
 
   /**
-   * Who is eligible besides the ISR when one state follows another (KIP-966). With fewer in sync
-   * than {@code min.insync.replicas} nothing is acknowledged to acks=all: whoever leaves then has
-   * all of it, and keeps it.
+   * Returns the eligible leader replicas (ELR) after a state transition (KIP-966). While the ISR is
+   * below {@code min.insync.replicas}, no acks=all write is acknowledged, so a replica that leaves
+   * it then still has all acknowledged records.
    *
-   * @param leastInSync {@code min.insync.replicas}
-   * @param doubted who may have lost records
+   * @param dataLossSuspects the replicas that may have lost records
    */
   List<Integer> eligible(
       PartitionStateZnode before, PartitionStateZnode next, int leastInSync, Set<Integer> doubted) {
@@ -120,7 +117,7 @@ record LeaderElection(
             .toList();
   }
 
-  /** The state with the preferred replica as its leader, if it is in sync and stays. */
+  /** Makes the preferred replica the leader if it is in the ISR, online and not shutting down. */
   PartitionStateZnode prefer(PartitionStateZnode state) {
     int preferred = replicas.get(0);
     return state.isr().contains(preferred) && online.test(preferred) && staying.test(preferred)
@@ -128,7 +125,7 @@ record LeaderElection(
         : state;
   }
 
-  /** What was made of a state, under the epoch that follows that state's. */
+  /** Returns the result with the leader epoch that follows that of the current state. */
   PartitionStateZnode next(PartitionStateZnode state, PartitionStateZnode made) {
     return new PartitionStateZnode(
         controllerEpoch,

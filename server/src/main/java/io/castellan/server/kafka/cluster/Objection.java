@@ -2,5 +2,8 @@ package io.castellan.server.kafka.cluster;
 
 import io.castellan.kafka.protocol.ErrorCode;
 
-/** What stands against a wish; the words are stock's, since tools print them. */
+/**
+ * The reason why a reassignment is rejected. Messages follow Apache Kafka's wording, because tools
+ * print them.
+ */
 public record Objection(ErrorCode error, String message) {}

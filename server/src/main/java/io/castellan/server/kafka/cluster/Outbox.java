@@ -13,54 +13,52 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the controller has yet to tell one broker. While the broker is slow the newest word on a
- * partition takes the place of older ones, so that an outbox never holds much more than the
- * cluster's state, and what is sent is never out of date when it leaves.
+ * The controller's pending requests for one broker. While the broker is slow, a newer update for a
+ * partition replaces the older one, so the queue never holds much more than the cluster state and
+ * never sends stale data.
  *
- * <p>Words are told in rounds: first who lives, if that has changed, then the replicas' roles, then
- * what everyone is to know, then who stops. A word that must not overtake what waits already,
- * because a log of that name is to be deleted first, or a topic of that name forgotten, opens a new
- * round.
+ * <p>Requests are sent in rounds: the live brokers if they changed, then LeaderAndIsr,
+ * UpdateMetadata and StopReplica. An update opens a new round if it must not overtake a queued
+ * deletion of a log or topic with the same name.
  *
- * <p>A broker that is met for the first time is told of everything that there is before anything
- * else, since clients may ask it for a topic; then, in one request, the roles that its replicas
- * have: a stock broker writes down the high watermarks of those that it has been told of as soon as
- * it is told of any, and all others begin at 0. If only the controller is new, the broker has these
- * roles already and is told some at a time: what is decided meanwhile does not wait for all of
- * them.
+ * <p>A newly registered broker first gets the full metadata, because clients may ask it for any
+ * topic. It then gets all of its partition states in one request, because an Apache Kafka broker
+ * checkpoints high watermarks after its first LeaderAndIsr, and partitions missing from it would
+ * restart at 0. After a controller failover the broker already has these states, so they are resent
+ * in batches and new updates do not wait for all of them.
  */
 public final class Outbox {
 
   /**
-   * How many replicas that are new are told of together: their logs take their time to be made, and
-   * the broker answers when the last is.
+   * Limits the new replicas per request, because creating logs is slow and the broker responds only
+   * after the last one.
    */
   static final int MOST_NEW = 1000;
 
-  /** How many roles that stand already are told of together. */
+  /** Limits the unchanged partition states that are resent in one request. */
   static final int MOST_STANDING = 1000;
 
-  /** What goes out as one request. */
+  /** The content of one request to the broker. */
   public sealed interface Word {}
 
-  /** Roles of the broker's own replicas: LeaderAndIsr. */
+  /** The partition states for one LeaderAndIsr request. */
   public record Roles(List<PartitionDecision> decisions) implements Word {}
 
   /**
-   * What everyone is to know, beside the live brokers: UpdateMetadata.
+   * The content of one UpdateMetadata request, apart from the live brokers.
    *
-   * @param topics those with changed partitions, which alone are in them
-   * @param forgotten topics that are gone, as they were
+   * @param topics the changed topics, each with only its changed partitions
+   * @param removedTopics the last images of removed topics
    */
   public record News(Collection<TopicImage> topics, Collection<TopicImage> forgotten)
       implements Word {}
 
-  /** Replicas that stop, and all delete their logs or all keep them: StopReplica. */
+  /** The replicas for one StopReplica request, which either all delete or all keep their logs. */
   public record Stops(List<StopReplica> stops) implements Word {}
 
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
 
-  /** What everyone is to know of a topic: as it is now, all of it or some partitions. */
+  /** The latest image of a topic and which of its partitions need to be sent. */
   private static final class Shown {
     private TopicImage topic;
     private boolean whole;
@@ -87,7 +85,7 @@ public final class Outbox {
     }
   }
 
-  /** Words that may go out in this order. */
+  /** A group of updates that may be sent in the standard order. */
   private static final class Round {
     final Map<TopicPartition, PartitionDecision> roles = new LinkedHashMap<>();
     final Map<TopicPartition, PartitionDecision> standing = new LinkedHashMap<>();
@@ -96,29 +94,32 @@ public final class Outbox {
     final Map<TopicPartition, StopReplica> stops = new LinkedHashMap<>();
     boolean hasNews;
 
-    /** The broker knows of nothing yet. */
+    /** Set if the broker has no metadata yet. */
     boolean newsFirst;
 
-    /** Whose turn it is: roles that stand must not wait for ever, either. */
+    /** Alternates with other requests so that unchanged states are not starved. */
     boolean standingDue;
 
-    /** Who lives has changed: a replica believes no leader that it does not know to live. */
+    /**
+     * Set if the live brokers changed. A follower ignores a leader that it does not know to be
+     * live.
+     */
     boolean brokersFirst;
   }
 
-  /** A broker is met: it is to know of all topics. Before anything else. */
+  /** Queues the metadata of all topics for a new broker, to be sent first. */
   void introduce(Collection<TopicImage> topics) {
     addBrokers();
     topics.forEach(topic -> add(topic, topic.partitions()));
     last().newsFirst = true;
   }
 
-  /** A replica has a role, and knows it most likely from the last controller. */
+  /** Queues a partition state that the broker most likely has from the previous controller. */
   void addStanding(PartitionDecision decision) {
     last().standing.put(decision.topicPartition(), decision);
   }
 
-  /** A replica is to take a role. */
+  /** Queues a LeaderAndIsr update. */
   public void add(PartitionDecision decision) {
     TopicPartition partition = decision.topicPartition();
     Round last = last();
@@ -134,7 +135,7 @@ public final class Outbox {
     last.roles.put(partition, decision.withNew(isNew));
   }
 
-  /** A replica is to stop. */
+  /** Queues a StopReplica instruction. */
   public void add(StopReplica stop) {
     Round last = last();
     last.roles.remove(stop.topicPartition());
@@ -146,9 +147,9 @@ public final class Outbox {
   }
 
   /**
-   * Everyone is to know of a topic.
+   * Queues a topic's metadata.
    *
-   * @param changed its changed partitions
+   * @param changed the partitions that changed
    */
   public void add(TopicImage topic, Collection<PartitionImage> changed) {
     Round last = last().forgotten.containsKey(topic.name()) ? open() : last();
@@ -156,7 +157,7 @@ public final class Outbox {
     last.news.computeIfAbsent(topic.name(), name -> new Shown(topic)).add(topic, changed);
   }
 
-  /** Everyone is to forget a topic. */
+  /** Queues the removal of a topic from the broker's metadata. */
   public void forget(TopicImage topic) {
     Round last = last();
     last.hasNews = true;
@@ -164,13 +165,13 @@ public final class Outbox {
     last.forgotten.put(topic.name(), topic);
   }
 
-  /** Everyone is to know the live brokers, which every word of this kind brings. */
+  /** Queues an UpdateMetadata request, which always carries the live brokers. */
   public void addBrokers() {
     last().hasNews = true;
     last().brokersFirst = true;
   }
 
-  /** Take the next word out; null when all has been said. */
+  /** Removes and returns the next request, or null if the queue is empty. */
   public @Nullable Word next() {
     Round first;
     while ((first = rounds.peek()) != null) {
@@ -242,7 +243,10 @@ public final class Outbox {
     return new Roles(some);
   }
 
-  /** Those that keep their logs first: older versions of the request cannot mix the two. */
+  /**
+   * Takes the replicas that keep their logs first, because older StopReplica versions cannot mix
+   * the two kinds.
+   */
   private static Stops stops(Round round) {
     boolean delete = round.stops.values().stream().allMatch(StopReplica::delete);
     List<StopReplica> some =

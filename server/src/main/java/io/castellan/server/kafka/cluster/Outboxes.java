@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a controller has yet to tell the other live brokers: an {@link Outbox} for each. One that
- * has been restarted gets a new one, with everything in it: it has forgotten what it was told.
+ * The controller's pending requests for all other live brokers, one {@link Outbox} each. A
+ * restarted broker has lost its state, so it gets a new queue with the full metadata.
  */
 public final class Outboxes {
   private final int self;
@@ -21,31 +21,31 @@ public final class Outboxes {
   private Map<Integer, BrokerImage> live = Map.of();
 
   /**
-   * Nobody is known at first.
+   * Creates an instance without brokers.
    *
-   * @param self the controller's own broker, which needs no outbox
+   * @param localBrokerId the controller's own broker, which needs no queue
    */
   public Outboxes(int self) {
     this.self = self;
   }
 
-  /** By broker id. */
+  /** Returns the queues by broker ID. */
   public Map<Integer, Outbox> all() {
     return Collections.unmodifiableMap(outboxes);
   }
 
-  /** The live brokers, this one too, as everyone is told of them. */
+  /** Returns the live brokers as sent in UpdateMetadata, including the controller's own. */
   public Map<Integer, BrokerImage> live() {
     return live;
   }
 
-  /** Put everyone's part of what was decided into his outbox. */
+  /** Distributes a controller output to the brokers' queues. */
   public void add(ControllerOutput output) {
     ClusterDelta delta = output.delta();
     delta.removedTopics().forEach(topics::remove);
     delta.topics().values().forEach(this::show);
     Map<Integer, BrokerImage> brokers = delta.brokers();
-    // When a controller begins, brokers that live know most of this already.
+    // After a failover, live brokers already have most of this state.
     boolean begins = live.isEmpty();
     Set<Integer> met =
         brokers != null && !brokers.equals(live) ? onBrokers(new TreeMap<>(brokers)) : Set.of();
@@ -83,9 +83,9 @@ public final class Outboxes {
   }
 
   /**
-   * Everyone learns who lives, and which replicas are up or down with them.
+   * Queues the new set of live brokers and the partitions whose replicas went online or offline.
    *
-   * @return the brokers that are met for the first time
+   * @return the new and restarted brokers
    */
   private Set<Integer> onBrokers(Map<Integer, BrokerImage> brokers) {
     Set<Integer> changed = new HashSet<>(live.keySet());

@@ -6,16 +6,15 @@ import io.castellan.server.kafka.znodes.PartitionStateZnode;
 import java.util.List;
 
 /**
- * What a replica is told of its partition, once it stands in ZooKeeper.
+ * The partition state that the controller sends to a replica once it is stored in ZooKeeper.
  *
- * @param topicPartition which
- * @param topicId the topic's id; {@link Uuid#ZERO} for none
- * @param state leader, epoch and ISR
- * @param partitionEpoch version of the state's znode
- * @param replicas broker ids, the preferred leader first
- * @param adding those of them that a reassignment adds
- * @param removing those of them that a reassignment takes away
- * @param isNew whether the replica was created by this decision
+ * @param topicId {@link Uuid#ZERO} if the topic has no ID
+ * @param state the leader, leader epoch and ISR
+ * @param partitionEpoch the version of the state znode
+ * @param replicas the assigned replicas, preferred leader first
+ * @param adding the replicas that a reassignment is adding
+ * @param removing the replicas that a reassignment is removing
+ * @param isNew whether this update creates the replica
  */
 public record PartitionDecision(
     TopicPartition topicPartition,
@@ -27,7 +26,6 @@ public record PartitionDecision(
     List<Integer> removing,
     boolean isNew) {
 
-  /** The same, for a replica to which the partition is new or not. */
   PartitionDecision withNew(boolean value) {
     return value == isNew
         ? this

@@ -10,59 +10,60 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** One partition as the controller knows it. Owned by the controller. */
+/** The controller's state for one partition. Owned by the controller. */
 final class PartitionEntry {
   final TopicPartition topicPartition;
 
-  /** Where it is to be, as ZooKeeper has it. */
+  /** The replica assignment as stored in ZooKeeper. */
   TopicZnode.Assignment assignment;
 
-  /** What stands in ZooKeeper; null when no state was written yet. */
+  /** The state stored in ZooKeeper, or null if none has been written yet. */
   @Nullable PartitionStateZnode state;
 
-  /** Data version of the state's znode. */
+  /** The data version of the state znode. */
   int version;
 
-  /** What is being written; null when no write is on its way. */
+  /** The state being written, or null if no write is in flight. */
   @Nullable PartitionStateZnode wanted;
 
-  /** What is being written is what the leader asked for: the replicas need not be told. */
+  /** Whether the leader requested the pending state, in which case no LeaderAndIsr is sent. */
   boolean byLeader;
 
-  /** What is being written ends a reassignment. */
+  /** Whether the pending state completes a reassignment. */
   boolean ending;
 
-  /** The replicas have changed, so that a new epoch must tell them apart from before. */
+  /** Whether the leader epoch must be bumped, for example because the assignment changed. */
   boolean renew;
 
   /**
-   * Replicas that a move had added which was given up. Their logs are deleted once a state stands
-   * that relies on none of them: until then they may have what nobody else has.
+   * Replicas added by a reassignment that was cancelled. Their logs are deleted only once a stored
+   * state excludes them from the ISR, because until then they may hold the only copy of some
+   * records.
    */
   List<Integer> abandoned = List.of();
 
-  /** The last move that was asked for was more than the topic's znode can hold. */
+  /** Whether the last requested reassignment did not fit in the topic's znode. */
   boolean moveRefused;
 
-  /** What stands in ZooKeeper could not be read when a write met it, and was left alone. */
+  /** Whether the last write found a state znode that could not be parsed and left it unchanged. */
   boolean unreadable;
 
   /**
-   * Replicas whose logs may lack what they had when they were last in sync, for their brokers have
-   * started again since: to be judged when the partition is next looked at.
+   * Replicas whose brokers restarted and may have lost records. Evaluated when the partition is
+   * next reconciled.
    */
   Set<Integer> doubted = Set.of();
 
-  /** An election that somebody asked for; null for none. */
+  /** The requested leader election, or null. */
   @Nullable ElectionType wish;
 
-  /** What the write on its way is to settle; null when there is none, or it is the leader's. */
+  /** The triggers of the write in flight, or null if there is none or the leader requested it. */
   @Nullable Motives motives;
 
-  /** {@link #renew}, {@link #doubted} and {@link #wish} as they were when a write was planned. */
+  /** The values of {@link #renew}, {@link #doubted} and {@link #wish} when a write was started. */
   record Motives(boolean renew, Set<Integer> doubted, @Nullable ElectionType wish) {}
 
-  /** What was shown last, which stands for as long as nothing of it changes. */
+  /** The last image, reused while nothing in it changes. */
   private @Nullable PartitionImage image;
 
   PartitionEntry(TopicPartition topicPartition, TopicZnode.Assignment assignment) {
@@ -70,7 +71,7 @@ final class PartitionEntry {
     this.assignment = assignment;
   }
 
-  /** Where the partition is to be when no reassignment is under way any more. */
+  /** Returns the replicas that remain once any ongoing reassignment completes. */
   List<Integer> target() {
     return assignment.removing().isEmpty()
         ? assignment.replicas()
@@ -79,14 +80,17 @@ final class PartitionEntry {
             .toList();
   }
 
-  /** All brokers that may have a log of it. */
+  /** Returns all brokers that may have a log for this partition. */
   Set<Integer> hosts() {
     Set<Integer> hosts = new LinkedHashSet<>(assignment.replicas());
     hosts.addAll(abandoned);
     return hosts;
   }
 
-  /** Doubt the replicas of some brokers; to no avail where there are no others. */
+  /**
+   * Marks the replicas on these brokers as having possibly lost records. Has no effect on a
+   * partition with one replica.
+   */
   void doubt(Collection<Integer> brokers) {
     if (!brokers.isEmpty() && assignment.replicas().size() > 1) {
       Set<Integer> all = new HashSet<>(doubted);
@@ -96,10 +100,10 @@ final class PartitionEntry {
   }
 
   /**
-   * What was being written does not stand, so all that it was to settle is open again.
+   * Restores the triggers of a failed write.
    *
-   * @param soon whether it is tried again at once; an election is not held at some later time, when
-   *     who asked for it has long been answered
+   * @param retryImmediately whether the write is retried now; if not, a requested election is
+   *     dropped, because its requester will already have its response
    */
   void onUnwritten(boolean soon) {
     renew |= ending || !abandoned.isEmpty();
@@ -115,21 +119,23 @@ final class PartitionEntry {
     }
   }
 
-  /** Whether nobody wants anything of the partition but that its state be as it should be. */
+  /**
+   * Returns whether no election, epoch bump, data loss check or reassignment completion is pending.
+   */
   boolean isUnquestioned() {
     return wish == null && doubted.isEmpty() && !renew && !ending;
   }
 
-  /** Whether all of a reassignment's new replicas are in sync, so that it can end. */
+  /** Returns whether a reassignment is ongoing and all target replicas are in the ISR. */
   boolean isReadyToEnd() {
     return state != null && assignment.isBeingReassigned() && state.isr().containsAll(target());
   }
 
   /**
-   * What clients are told. A topic may have thousands of partitions of which one changes at a time,
-   * so that those which stay the same are not made anew.
+   * Returns the partition's metadata for clients. The image is cached because a topic may have
+   * thousands of partitions, of which one changes at a time.
    *
-   * @param failed the replicas whose log directories have failed
+   * @param failed the replicas in failed log directories
    */
   PartitionImage image(List<Integer> failed) {
     PartitionImage now = image;

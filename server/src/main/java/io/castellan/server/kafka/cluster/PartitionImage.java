@@ -3,16 +3,14 @@ package io.castellan.server.kafka.cluster;
 import java.util.List;
 
 /**
- * A partition as clients are told of it.
+ * The metadata of a partition as reported to clients.
  *
- * @param partition its number
- * @param leader broker id, -1 for none
- * @param leaderEpoch grows with every change of leader
- * @param replicas broker ids, the preferred leader first
- * @param isr broker ids of those in sync
- * @param partitionEpoch version of its state znode
- * @param failed broker ids of replicas that are down though their brokers may live: their log
- *     directories have failed
+ * @param leader the leader's broker ID, or -1 for none
+ * @param leaderEpoch increases with every leader change
+ * @param replicas the assigned replicas, preferred leader first
+ * @param partitionEpoch the version of the state znode
+ * @param failedReplicas the replicas that are offline because their log directory failed, although
+ *     their broker may be live
  */
 public record PartitionImage(
     int partition,
@@ -22,17 +20,16 @@ public record PartitionImage(
     List<Integer> isr,
     int partitionEpoch,
     List<Integer> failed) {
-  /** What stands for no leader. */
+  /** The leader ID of a partition without a leader. */
   public static final int NO_LEADER = -1;
 
-  /** Copies the lists. */
   public PartitionImage {
     replicas = List.copyOf(replicas);
     isr = List.copyOf(isr);
     failed = List.copyOf(failed);
   }
 
-  /** A partition all of whose replicas have their logs. */
+  /** Creates the image of a partition without failed replicas. */
   public PartitionImage(
       int partition,
       int leader,

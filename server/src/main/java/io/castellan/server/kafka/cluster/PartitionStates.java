@@ -10,13 +10,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The states of partitions: from unknown (assigned, no state yet) to led, and between led and
- * leaderless as brokers come and go. Part of the {@link Controller}.
+ * Moves partitions from new (assigned, without a state) to online, and between online and offline
+ * as brokers join and leave. Part of the {@link Controller}.
  *
- * <p>Every event that may change something asks {@link #settle} for the partitions that it touches:
- * it compares the state with what the rules of {@link LeaderElection} make of it, and asks for a
- * write where they differ. While that write is on its way the partition is left alone; its outcome
- * settles it again, so nothing that happened in between is lost.
+ * <p>Every event calls {@link #settle} for the partitions that it affects. That method compares
+ * each state with the result of the {@link LeaderElection} rules and starts a write where they
+ * differ. A partition is skipped while its write is in flight and reconciled again when the write
+ * completes, so no event is lost.
  */
 final class PartitionStates {
   private final ClusterState cluster;
@@ -27,7 +27,10 @@ final class PartitionStates {
     this.reassignments = reassignments;
   }
 
-  /** Compare partitions with what the rules make of them; ask for a write where they differ. */
+  /**
+   * Applies the election rules to the partitions and starts a write for each state that must
+   * change.
+   */
   void settle(TopicEntry topic, Collection<PartitionEntry> partitions, ControllerOutput output) {
     if (!cluster.isRunning(topic)) {
       return;
@@ -53,7 +56,10 @@ final class PartitionStates {
     }
   }
 
-  /** What a partition's state should be; null when it is that already, or nobody can lead yet. */
+  /**
+   * Returns the state that the partition should have, or null if it needs no change or no replica
+   * can lead yet.
+   */
   private @Nullable PartitionStateZnode next(
       TopicEntry topic, PartitionEntry partition, ControllerOutput output) {
     PartitionStateZnode state = partition.state;
@@ -76,16 +82,17 @@ final class PartitionStates {
     partition.wish = null;
     Set<Integer> doubted = partition.doubted;
     partition.doubted = Set.of();
-    // Even if it leads on: under the epoch that it had, others could not tell what it writes from
-    // what it has lost, and would keep that.
+    // Bump the epoch even if the leader stays. Otherwise followers could not distinguish its new
+    // records from those it lost, and would keep the lost ones.
     partition.renew |= doubted.contains(state.leader());
     int leastInSync = cluster.leastInSync(partition);
-    // By the setting that holds now: with a lower one the ISR has acknowledged more since.
+    // Recompute the ELR with the current min ISR: if it was lowered, the ISR may have acknowledged
+    // more since.
     PartitionStateZnode known =
         state.withEligible(election.eligible(state, state, leastInSync, doubted));
     PartitionStateZnode trusted = election.trust(known, doubted);
     if (!trusted.equals(known) && doubted.contains(election.repair(state, false).leader())) {
-      output.passedOver(partition.topicPartition);
+      output.addSkippedLeaderCandidate(partition.topicPartition);
     }
     PartitionStateZnode next =
         election.repair(
@@ -106,7 +113,10 @@ final class PartitionStates {
     return election.next(state, next);
   }
 
-  /** Whether all brokers that a partition moves to are there: else others are not deleted yet. */
+  /**
+   * Returns whether all target replicas are online and not shutting down. The old replicas are not
+   * deleted before then.
+   */
   private boolean hasTarget(PartitionEntry partition) {
     return partition.target().stream()
         .allMatch(id -> cluster.isOnline(id, partition.topicPartition) && cluster.isStaying(id));
@@ -120,14 +130,14 @@ final class PartitionStates {
         cluster.rules.epoch());
   }
 
-  /** The same state under another leader epoch, which all replicas are told of. */
+  /** Rewrites the state with a new leader epoch and notifies all replicas. */
   void renew(TopicEntry topic, PartitionEntry partition, ControllerOutput output) {
     partition.renew = true;
     settle(topic, List.of(partition), output);
   }
 
   /**
-   * A leader asks for another ISR, and may have it.
+   * Starts writing a validated ISR change from the leader.
    *
    * @see IsrChanges
    */
@@ -143,7 +153,7 @@ final class PartitionStates {
     output.write(new ControllerWrite.SetState(partition.topicPartition, wanted, partition.version));
   }
 
-  /** What was wanted stands in ZooKeeper. */
+  /** Handles the successful write of the pending state. */
   void onWritten(PartitionEntry partition, int version, ControllerOutput output) {
     if (partition.wanted != null) {
       takeUp(partition, partition.wanted, version, output);
@@ -151,9 +161,9 @@ final class PartitionStates {
   }
 
   /**
-   * Another state stands in ZooKeeper than was known.
+   * Handles a write that found an unexpected version in ZooKeeper.
    *
-   * @param found what was read; null when there is none
+   * @param found the stored state, or null if there is none
    */
   void onFound(
       PartitionEntry partition,
@@ -164,18 +174,19 @@ final class PartitionStates {
       return;
     }
     if (!found.state().equals(partition.wanted)) {
-      // Not ours with a lost answer, but somebody else's: what we were about to do was not done.
+      // This is another writer's state, not this controller's write with a lost response.
       partition.onUnwritten(true);
-      // A leader in doubt must not begin under its old epoch: all hear of the next one instead.
+      // A leader that may have lost records must not start under its old epoch, so replicas are
+      // sent only the next one.
       partition.byLeader = partition.doubted.contains(found.state().leader());
     }
     takeUp(partition, found.state(), found.version(), output);
   }
 
-  /** A leader that tells nobody but ZooKeeper has written another ISR (before KIP-497). */
+  /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrRead(
       PartitionEntry partition, TopicSnapshot.VersionedState read, ControllerOutput output) {
-    // While a write of ours is on its way, its failure will show us the same.
+    // If a write is in flight, its version conflict will reveal the same state.
     if (partition.wanted == null && partition.state != null && read.version() > partition.version) {
       partition.byLeader = true;
       takeUp(partition, read.state(), read.version(), output);
@@ -183,9 +194,8 @@ final class PartitionStates {
   }
 
   /**
-   * Somebody removed a state. What we were about to write in its place carries a leader epoch that
-   * no replica has heard of, and the ISR that alone has all that was acknowledged: a first state
-   * would have neither.
+   * Recreates an externally deleted state znode from the pending state. Unlike an initial state, it
+   * has a leader epoch that no replica has seen and the ISR that holds all acknowledged records.
    */
   private void createAgain(PartitionEntry partition, ControllerOutput output) {
     TopicEntry topic = cluster.topics.get(partition.topicPartition.topic());
@@ -199,14 +209,19 @@ final class PartitionStates {
             topic.name, Map.of(partition.topicPartition.partition(), wanted)));
   }
 
-  /** What was wanted cannot be written: it is wanted again when the partition is next looked at. */
+  /**
+   * Abandons the pending write. The state is computed again when the partition is next reconciled.
+   */
   static void giveUp(PartitionEntry partition, ControllerOutput output) {
     partition.onUnwritten(false);
     partition.wanted = null;
-    output.settled(partition.topicPartition);
+    output.markWriteCompleted(partition.topicPartition);
   }
 
-  /** A state stands in ZooKeeper: tell its replicas and everyone else, then look again. */
+  /**
+   * Adopts a state stored in ZooKeeper, notifies the replicas and all brokers, and reconciles the
+   * partition again.
+   */
   private void takeUp(
       PartitionEntry partition, PartitionStateZnode state, int version, ControllerOutput output) {
     PartitionStateZnode former = partition.state;
@@ -236,9 +251,9 @@ final class PartitionStates {
   }
 
   /**
-   * Tell those replicas that live what stands, and those about to stop that they may. But who has
-   * led until now hears that another does: a stock broker that is only told to stop goes on taking
-   * records.
+   * Sends LeaderAndIsr to the live replicas, and StopReplica to those that are shutting down and
+   * outside the ISR. The previous leader always gets LeaderAndIsr, because an Apache Kafka broker
+   * that only gets StopReplica keeps accepting records.
    */
   private void tell(
       TopicEntry topic,
@@ -256,7 +271,7 @@ final class PartitionStates {
         continue;
       }
       if (cluster.isStaying(replica) || state.isr().contains(replica) || replica == formerLeader) {
-        // Once in sync it is relied on: told that it is new, it would lead from an empty disk.
+        // An ISR member is never marked as new, or it could become leader with an empty log.
         boolean joins = decision.adding().contains(replica) && !state.isr().contains(replica);
         output.decide(replica, decision.withNew(isNew || joins));
       } else {
@@ -265,7 +280,7 @@ final class PartitionStates {
     }
   }
 
-  /** Brokers that have just come must hear of all their partitions that stand as they are. */
+  /** Sends newly available brokers the current state of all their partitions. */
   void tellArrived(TopicEntry topic, Set<Integer> arrived, ControllerOutput output) {
     if (!topic.begun || topic.deleting) {
       return;
@@ -276,12 +291,12 @@ final class PartitionStates {
         continue;
       }
       if (partition.wanted != null) {
-        // What is being written is told when it stands, now also if it was the leader's own wish.
+        // Make sure that the pending state is sent once stored, even if the leader requested it.
         partition.byLeader &= partition.assignment.replicas().stream().noneMatch(arrived::contains);
       }
       PartitionDecision decision = null;
       for (int replica : partition.assignment.replicas()) {
-        // Who led may be about to lose that, and must not begin with it.
+        // Skip the leader while a write is pending, because it may be about to lose leadership.
         if (arrived.contains(replica) && (partition.wanted == null || replica != state.leader())) {
           decision = decision == null ? decision(topic, partition, state) : decision;
           output.decide(replica, decision);

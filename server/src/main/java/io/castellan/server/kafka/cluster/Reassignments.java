@@ -17,23 +17,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Partitions that move to other brokers. Part of the {@link Controller}.
+ * Runs partition reassignments. Part of the {@link Controller}.
  *
- * <p>First the topic's znode names old and new replicas together, and a new leader epoch tells all
- * of them; then the new ones catch up. Once they are all in the ISR, the state is written without
- * those that go, these are deleted, and the znode names the target alone. Each step can be seen in
- * ZooKeeper, so that another controller goes on from it.
+ * <p>The topic's znode first lists the old and new replicas together, and a new leader epoch
+ * notifies all of them. Once the new replicas are in the ISR, the state is written without the old
+ * ones, the old ones are deleted, and the znode is set to the target. Every step is visible in
+ * ZooKeeper, so another controller can resume from it.
  *
- * <p>A move that is given up, or gives way to another, leaves replicas behind that it had added.
- * Those go as soon as a state stands without them; if it turns out that nobody else in sync is left
- * by then, they are taken back, and go when others have caught up.
+ * <p>A cancelled or replaced reassignment leaves behind the replicas that it added. They are
+ * deleted as soon as a stored state excludes them. If no other ISR member is available by then,
+ * they are restored to the assignment until others have caught up.
  */
 final class Reassignments {
 
   private final ClusterState cluster;
   private final TopicWrites writes;
 
-  /** What tools asked for through a znode of theirs, which tells them when it is done. */
+  /** The reassignments requested through the znode, which is updated as they complete. */
   private final Map<TopicPartition, List<Integer>> askedByZnode = new LinkedHashMap<>();
 
   Reassignments(ClusterState cluster, TopicWrites writes) {
@@ -42,11 +42,11 @@ final class Reassignments {
   }
 
   /**
-   * Judge a wish.
+   * Validates a reassignment request.
    *
-   * @param target broker ids, the preferred leader first; null to end what is under way, and go
-   *     back
-   * @return null when nothing is wrong with it
+   * @param target the target replicas, preferred leader first; null to cancel the ongoing
+   *     reassignment
+   * @return null if the request is valid
    */
   @Nullable Objection judge(TopicPartition topicPartition, @Nullable List<Integer> target) {
     PartitionEntry partition = cluster.find(topicPartition);
@@ -83,11 +83,11 @@ final class Reassignments {
   }
 
   /**
-   * Replicas that a move had added are deleted when another takes its place. Stock deletes them
-   * even if no other is in sync.
+   * Rejects a change that would delete every ISR member, which can happen because replacing a
+   * reassignment deletes the replicas that it added. Apache Kafka has no such check.
    */
   private static @Nullable Objection losesAll(PartitionEntry partition, List<Integer> kept) {
-    // What is being written may stand before the assignment does.
+    // The pending state may be stored before the new assignment is.
     for (PartitionStateZnode state : Arrays.asList(partition.state, partition.wanted)) {
       if (state != null
           && !state.isr().isEmpty()
@@ -104,7 +104,10 @@ final class Reassignments {
     return new Objection(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
 
-  /** Somebody asks by request: that takes precedence over what was asked through the znode. */
+  /**
+   * Handles an AlterPartitionReassignments request, which overrides a reassignment requested
+   * through the znode.
+   */
   void onRequest(
       TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
     if (judge(topicPartition, target) == null) {
@@ -115,7 +118,7 @@ final class Reassignments {
     }
   }
 
-  /** Begin to move a partition, or change or end the move that is under way. */
+  /** Starts, replaces or cancels a partition's reassignment. */
   private void start(
       TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
     TopicEntry topic = cluster.topics.get(topicPartition.topic());
@@ -137,9 +140,10 @@ final class Reassignments {
     writes.write(topic, output);
   }
 
-  /** What tools wish through their znode: what cannot be done is taken off it. */
+  /** Starts the reassignments listed in the znode and removes invalid ones from it. */
   void onZnode(Map<TopicPartition, List<Integer>> targets, ControllerOutput output) {
-    boolean changed = targets.isEmpty(); // no tool wishes anything while such a znode is there
+    // Delete an empty znode, because tools submit nothing while it exists.
+    boolean changed = targets.isEmpty();
     for (var wish : targets.entrySet()) {
       if (askedByZnode.putIfAbsent(wish.getKey(), wish.getValue()) != null) {
         continue;
@@ -158,7 +162,7 @@ final class Reassignments {
     }
   }
 
-  /** An assignment stands in the topic's znode. */
+  /** Adopts an assignment that has been written to the topic's znode. */
   void onAssigned(PartitionEntry partition, Assignment assignment, ControllerOutput output) {
     if (!partition.assignment.equals(assignment)) {
       Set<Integer> hosts = partition.hosts();
@@ -172,7 +176,7 @@ final class Reassignments {
     }
   }
 
-  /** Moves cannot be written, so that these partitions stay where they are. */
+  /** Drops reassignments that do not fit in the topic's znode. */
   void onRefused(Collection<PartitionEntry> partitions, ControllerOutput output) {
     boolean askedByTool = false;
     for (PartitionEntry partition : partitions) {
@@ -184,21 +188,21 @@ final class Reassignments {
     }
   }
 
-  /** What became of the last move that was asked for; null if it has begun. */
+  /** Returns why the last requested reassignment did not start, or null if it started. */
   @Nullable Objection refusal(TopicPartition topicPartition) {
     PartitionEntry partition = cluster.find(topicPartition);
     return partition != null && partition.moveRefused
         ? new Objection(
             ErrorCode.POLICY_VIOLATION,
-            "The topic's assignment would be longer than ZooKeeper takes (jute.maxbuffer): move"
+            "The topic's assignment would exceed the maximum znode size (jute.maxbuffer). Reassign"
                 + " fewer partitions at a time.")
         : null;
   }
 
   /**
-   * Whether nobody who is in sync is both a replica still and there to lead, while others in sync
-   * are replicas no more. One of the former may have gone while a move was being given up, or a
-   * leader may have written another ISR by itself; or somebody has changed the assignment by hand.
+   * Returns whether the ISR contains brokers that are no longer assigned, while no assigned ISR
+   * member can lead. This happens if a replica fails during a cancellation, a leader writes the ISR
+   * directly, or the assignment is edited manually.
    */
   boolean hasGivenUpTooMuch(PartitionEntry partition, PartitionStateZnode state) {
     List<Integer> replicas = partition.assignment.replicas();
@@ -211,7 +215,10 @@ final class Reassignments {
                         && cluster.isStaying(id));
   }
 
-  /** Those who are in sync and no replicas become some again, until others have caught up. */
+  /**
+   * Adds unassigned ISR members back to the assignment as removing replicas, until others have
+   * caught up.
+   */
   void takeBack(
       TopicEntry topic,
       PartitionEntry partition,
@@ -230,7 +237,7 @@ final class Reassignments {
     writes.write(topic, output);
   }
 
-  /** A state stands: what a move had added that was given up can go, unless it is relied on. */
+  /** Deletes the replicas of a cancelled reassignment once the stored ISR contains none of them. */
   void deleteAbandoned(
       PartitionEntry partition, PartitionStateZnode state, ControllerOutput output) {
     if (!partition.renew && partition.abandoned.stream().noneMatch(state.isr()::contains)) {
@@ -239,7 +246,10 @@ final class Reassignments {
     }
   }
 
-  /** The state stands without the replicas that go: delete these, and say so in the znode. */
+  /**
+   * Completes a reassignment whose stored state excludes the old replicas: deletes them and updates
+   * the topic's znode.
+   */
   void end(TopicEntry topic, PartitionEntry partition, ControllerOutput output) {
     List<Integer> removed = partition.assignment.removing();
     partition.assignment = Assignment.of(partition.target());
@@ -248,7 +258,7 @@ final class Reassignments {
     writes.write(topic, output);
   }
 
-  /** A topic is gone, and with it what was to be moved of it. */
+  /** Drops the reassignments of a removed topic from the znode. */
   void onTopicGone(String topic, ControllerOutput output) {
     if (askedByZnode.keySet().removeIf(partition -> partition.topic().equals(topic))) {
       output.write(new ControllerWrite.SetReassignments(Map.copyOf(askedByZnode)));
@@ -264,7 +274,7 @@ final class Reassignments {
     }
   }
 
-  /** All that are under way. */
+  /** Returns all ongoing reassignments. */
   Map<TopicPartition, Assignment> underWay() {
     Map<TopicPartition, Assignment> moving = new LinkedHashMap<>();
     for (TopicEntry topic : cluster.topics.values()) {
@@ -277,7 +287,7 @@ final class Reassignments {
     return moving;
   }
 
-  /** The assignment that stands, or the one that is on its way into the znode. */
+  /** Returns the pending assignment if there is one, otherwise the stored one. */
   private Assignment planned(PartitionEntry partition) {
     TopicEntry topic = cluster.topics.get(partition.topicPartition.topic());
     return topic == null
@@ -285,13 +295,13 @@ final class Reassignments {
         : topic.changes.getOrDefault(partition.topicPartition.partition(), partition.assignment);
   }
 
-  /** How many replicas a partition has when nothing moves. */
+  /** Returns the partition's replica count before any ongoing reassignment. */
   int replicaCount(TopicPartition topicPartition) {
     PartitionEntry partition = cluster.find(topicPartition);
     return partition == null ? 0 : origin(planned(partition)).size();
   }
 
-  /** Where a partition was before the move that is under way, or is. */
+  /** Returns the replicas without those that an ongoing reassignment is adding. */
   private static List<Integer> origin(Assignment assignment) {
     List<Integer> origin = new ArrayList<>(assignment.replicas());
     origin.removeAll(assignment.adding());

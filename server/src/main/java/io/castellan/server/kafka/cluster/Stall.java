@@ -12,26 +12,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work of the controller that cannot proceed until brokers or their disks are back.
+ * A controller operation that is waiting for offline brokers or log directories.
  *
- * @param kind what is stuck
- * @param brokers the replicas that it waits for
- * @param partitions the partitions concerned, in order
+ * @param brokers the brokers that it is waiting for
+ * @param partitions the affected partitions, sorted
  */
 public record Stall(Kind kind, Set<Integer> brokers, List<TopicPartition> partitions) {
-  /** What is stuck. */
+  /** The type of operation that is stalled. */
   public enum Kind {
-    /** No replica that may lead is online. */
+    /** No leader candidate is online. */
     NO_LEADER,
-    /** A replica that a reassignment needs is not online. */
+    /** A target replica of a reassignment is offline. */
     REASSIGNMENT,
-    /** A replica of a deleted topic is not online to delete its log. */
+    /** A replica of a deleted topic is offline and cannot delete its log. */
     DELETION
   }
 
   private record Cause(Kind kind, Set<Integer> brokers) {}
 
-  /** Returns what is stuck in a cluster, one entry for each kind and set of brokers. */
+  /** Returns the stalled operations, one per kind and set of brokers. */
   static List<Stall> of(ClusterState cluster, Deletions deletions) {
     Map<Cause, List<TopicPartition>> found = new HashMap<>();
     for (TopicEntry topic : cluster.topics.values()) {

@@ -10,32 +10,32 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A topic as the controller knows it. Owned by the controller. */
+/** The controller's state for one topic. Owned by the controller. */
 final class TopicEntry {
   final String name;
   final SortedMap<Integer, PartitionEntry> partitions = new TreeMap<>();
 
-  /** Assignments that are to be written, by partition. */
+  /** Assignments not yet stored in ZooKeeper, by partition. */
   final SortedMap<Integer, TopicZnode.Assignment> changes = new TreeMap<>();
 
-  /** Those of them that are being written. */
+  /** The pending assignments included in the write in flight. */
   Map<Integer, TopicZnode.Assignment> changesInWrite = Map.of();
 
   @Nullable Uuid id;
 
-  /** The id that is being written. */
+  /** The topic ID being written. */
   @Nullable Uuid wantedId;
 
-  /** Data version of the topic's znode. */
+  /** The data version of the topic's znode. */
   int version;
 
-  /** It has its id, or needs none: its brokers are told of it. */
+  /** Set once the topic has an ID or needs none, from which point brokers are notified of it. */
   boolean begun;
 
-  /** A write of the topic's znode is on its way. */
+  /** Whether a write of the topic's znode is in flight. */
   boolean writing;
 
-  /** The topic is gone for clients, and its replicas are being deleted. */
+  /** Whether the topic is hidden from clients and its replicas are being deleted. */
   boolean deleting;
 
   TopicEntry(String name, TopicZnode znode, int version) {
@@ -45,7 +45,7 @@ final class TopicEntry {
     addPartitions(znode);
   }
 
-  /** Take up partitions that are not known yet. */
+  /** Adds the partitions that are not known yet. */
   void addPartitions(TopicZnode znode) {
     znode
         .partitions()
@@ -63,21 +63,21 @@ final class TopicEntry {
     return writing || partitions.values().stream().anyMatch(partition -> partition.wanted != null);
   }
 
-  /** Whether another assignment of a partition is to be written, or is being written. */
+  /** Returns whether a new assignment for the partition is queued or being written. */
   boolean isBeingChanged(PartitionEntry partition) {
     return changes.containsKey(partition.topicPartition.partition());
   }
 
   /**
-   * Whether an assignment is to be written that takes replicas of a partition away. Who leads and
-   * who is in sync must not change meanwhile, or it might be those alone.
+   * Returns whether a pending assignment removes replicas of the partition. The leader and ISR must
+   * not change in the meantime, or they could end up consisting of removed replicas only.
    */
   boolean isLosingReplicas(PartitionEntry partition) {
     TopicZnode.Assignment change = changes.get(partition.topicPartition.partition());
     return change != null && !change.replicas().containsAll(partition.assignment.replicas());
   }
 
-  /** What the topic's znode should hold. */
+  /** Returns the desired content of the topic's znode. */
   TopicZnode znode() {
     SortedMap<Integer, TopicZnode.Assignment> assigned = new TreeMap<>();
     partitions.forEach((number, partition) -> assigned.put(number, partition.assignment));
@@ -85,16 +85,17 @@ final class TopicEntry {
     return new TopicZnode(assigned, id == null ? wantedId : id);
   }
 
-  /** Whether any partition has had a leader. */
+  /** Returns whether any partition has had a leader. */
   boolean hasLed() {
     return partitions.values().stream().anyMatch(partition -> partition.state != null);
   }
 
   /**
-   * What clients are told: all partitions, also those that have had no leader yet. Which partition
-   * a key or a group belongs to must not change while those of a new topic come up one by one.
+   * Returns the topic's metadata for clients. It includes partitions that have had no leader yet,
+   * so that the mapping of keys and groups to partitions stays stable while a new topic comes
+   * online.
    *
-   * @param state tells which replicas stand on failed directories
+   * @param context supplies the replicas in failed log directories
    */
   TopicImage image(ClusterState state) {
     List<PartitionImage> images = new ArrayList<>(partitions.size());

@@ -5,22 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic and those of its partitions that have had a leader.
+ * The metadata of a topic and its partitions.
  *
- * @param name its name
- * @param id its id; {@link Uuid#ZERO} for none
- * @param partitions by ascending number
+ * @param id {@link Uuid#ZERO} if the topic has no ID
+ * @param partitions sorted by partition index
  */
 public record TopicImage(String name, Uuid id, List<PartitionImage> partitions) {
 
-  /** Copies the list. */
   public TopicImage {
     partitions = List.copyOf(partitions);
   }
 
-  /** A partition; null when it is not known. */
+  /** Returns the partition with this index, or null. */
   public @Nullable PartitionImage partition(int number) {
-    // Numbers have no gaps but for the moments in which partitions are being created.
+    // Fast path: indexes have gaps only while partitions are being created.
     if (number >= 0 && number < partitions.size()) {
       PartitionImage there = partitions.get(number);
       if (there.partition() == number) {

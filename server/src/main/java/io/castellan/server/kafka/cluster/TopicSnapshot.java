@@ -5,21 +5,19 @@ import io.castellan.server.kafka.znodes.TopicZnode;
 import java.util.Map;
 
 /**
- * A topic as it was read from ZooKeeper.
+ * A topic as read from ZooKeeper.
  *
- * @param name its name
- * @param znode its assignment
- * @param version data version of the assignment's znode
- * @param states what was found of its partitions' states, by partition
+ * @param znode the replica assignment
+ * @param version the data version of the topic's znode
+ * @param states the partition states that exist, by partition index
  */
 public record TopicSnapshot(
     String name, TopicZnode znode, int version, Map<Integer, VersionedState> states) {
 
   /**
-   * A partition's state as it was read.
+   * A partition state as read from ZooKeeper.
    *
-   * @param state the contents
-   * @param version the znode's data version: the partition epoch
+   * @param version the znode's data version, which is the partition epoch
    */
   public record VersionedState(PartitionStateZnode state, int version) {}
 }

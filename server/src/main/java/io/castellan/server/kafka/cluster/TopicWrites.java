@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The znodes of topics: one write of each at a time, and what is wanted meanwhile goes into the
- * next. Part of the {@link Controller}.
+ * Serializes the writes of each topic's znode. Changes made while a write is in flight go into the
+ * next one. Part of the {@link Controller}.
  */
 final class TopicWrites {
   private final ClusterState cluster;
@@ -17,7 +17,7 @@ final class TopicWrites {
     this.cluster = cluster;
   }
 
-  /** A topic that an old tool or broker made has no id: give it one (KIP-516). */
+  /** Assigns an ID to a topic that an older tool or broker created without one (KIP-516). */
   void giveId(TopicEntry topic, ControllerOutput output) {
     if (!topic.writing) {
       topic.wantedId = cluster.rules.newTopicId().get();
@@ -25,7 +25,7 @@ final class TopicWrites {
     }
   }
 
-  /** Write what the topic's znode should hold, as soon as no other write of it is on its way. */
+  /** Writes the topic's znode unless a write is already in flight. */
   void write(TopicEntry topic, ControllerOutput output) {
     if (!topic.writing) {
       topic.writing = true;
@@ -35,11 +35,11 @@ final class TopicWrites {
   }
 
   /**
-   * A write has ended. Once what it has brought is taken up, {@link #retry} writes what has come up
-   * meanwhile: not before, or it would write back what stood there.
+   * Handles a completed write. The caller must apply the returned assignments before it calls
+   * {@link #retry}, or the old ones would be written back.
    *
-   * @param version the znode's data version now; -1 when somebody else had changed it
-   * @return the assignments that stand now
+   * @param version the znode's new data version, or -1 after a version conflict
+   * @return the assignments that were stored
    */
   Map<Integer, TopicZnode.Assignment> onWritten(TopicEntry topic, int version) {
     Map<Integer, TopicZnode.Assignment> written = topic.changesInWrite;
@@ -47,7 +47,7 @@ final class TopicWrites {
     topic.changesInWrite = Map.of();
     if (version < 0) {
       topic.wantedId = null;
-      return Map.of(); // what stands there is read first, and then written over
+      return Map.of(); // The znode is read again before the write is retried.
     }
     topic.version = version;
     topic.id = topic.id == null ? topic.wantedId : topic.id;
@@ -60,10 +60,10 @@ final class TopicWrites {
   }
 
   /**
-   * A write was longer than ZooKeeper takes: what it would have changed is wanted no more. What
-   * comes true by other means, such as the end of a move, is still to be noted.
+   * Drops the assignment changes of a write that exceeded ZooKeeper's size limit. Changes that are
+   * already in effect, such as a completed reassignment, stay pending.
    *
-   * @return the partitions whose changes are given up
+   * @return the partitions whose changes were dropped
    */
   List<PartitionEntry> onTooLong(TopicEntry topic) {
     List<PartitionEntry> refused = new ArrayList<>();
@@ -79,7 +79,7 @@ final class TopicWrites {
     return refused;
   }
 
-  /** Write what is still wanted, if anything is. */
+  /** Writes the pending assignments, if there are any. */
   void retry(TopicEntry topic, ControllerOutput output) {
     if (!topic.changes.isEmpty()) {
       write(topic, output);

@@ -1,19 +1,18 @@
 /**
- * The cluster as its members see it, and the decisions of its controller. Pure: events come in,
- * effects come out, and nothing here reads a clock, a file or a socket.
+ * The brokers' view of the cluster metadata, and the controller's decision logic. This package is
+ * pure: events go in, effects come out, and nothing reads a clock, file or socket.
  *
- * <p>{@link io.castellan.server.kafka.cluster.ClusterImage} is what a broker answers metadata from:
- * immutable, published as a whole, advanced by {@link
+ * <p>A broker serves metadata from an immutable {@link
+ * io.castellan.server.kafka.cluster.ClusterImage}, which is advanced by a {@link
  * io.castellan.server.kafka.cluster.ClusterDelta}. {@link
- * io.castellan.server.kafka.cluster.Controller} holds what only the controller needs, and answers
- * every event with one {@link io.castellan.server.kafka.cluster.ControllerOutput}: what to write
- * into ZooKeeper, what to tell which broker, what everyone is to know. {@code kafka.controller}
- * carries that out.
+ * io.castellan.server.kafka.cluster.Controller} holds the controller's own state and returns a
+ * {@link io.castellan.server.kafka.cluster.ControllerOutput} for each event: ZooKeeper writes,
+ * requests to brokers, and metadata changes. The controller package executes that output.
  *
- * <p>What looks wrong and is right: a decision counts only when its znode has been written, so the
- * controller remembers a wish while the write is on its way and tells nobody before it returns. A
- * partition that no broker has led yet is not in the image, as in a stock broker's cache: a topic
- * becomes visible with its first leader.
+ * <p>A decision takes effect only once its znode is written, so the controller keeps it pending and
+ * notifies no broker while the write is in flight. As in Apache Kafka's metadata cache, a partition
+ * that has never had a leader is not in the image, so a topic becomes visible with its first
+ * leader.
  */
 @NullMarked
 package io.castellan.server.kafka.cluster;

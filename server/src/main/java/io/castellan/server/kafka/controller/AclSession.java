@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The authorizer's own ZooKeeper session, for ACLs that are stored apart from the broker's metadata
- * ({@code authorizer.zookeeper.url}). Owned by its lane; the public methods are for any thread.
+ * ({@code authorizer.zookeeper.url}). Owned by its lane; the public methods are thread-safe.
  */
 public final class AclSession implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AclSession.class);
@@ -32,7 +32,7 @@ public final class AclSession implements AutoCloseable {
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private boolean closed;
 
-  /** Starts to connect. */
+  /** Starts connecting to ZooKeeper. */
   public AclSession(ZooKeeperConnect connect, ZkServers servers, Lane lane) {
     this.connect = connect;
     this.address = servers.description() + connect.chroot();
@@ -52,8 +52,8 @@ public final class AclSession implements AutoCloseable {
   /**
    * Waits for the session, creates the chroot if it is missing, and loads the ACLs.
    *
-   * @return the store, which follows changes from now on; fails with {@link MembershipException} if
-   *     ZooKeeper cannot be used
+   * @return a future for the store, which then tracks ACL changes; it fails with {@link
+   *     MembershipException} if ZooKeeper cannot be used
    */
   public CompletableFuture<AclStore> open() {
     lane.execute(
@@ -66,7 +66,10 @@ public final class AclSession implements AutoCloseable {
     return ready.thenCompose(connected -> store.follow()).thenApply(loaded -> onLoaded());
   }
 
-  /** A mistyped chroot is created like any other, so an empty store deserves a warning. */
+  /**
+   * Logs the result. An empty store is a warning, because a mistyped chroot is created like any
+   * other.
+   */
   private AclStore onLoaded() {
     int resources = store.table().rules().size();
     if (resources == 0) {
@@ -84,7 +87,7 @@ public final class AclSession implements AutoCloseable {
     znodes.createChroot(
         error -> {
           if (error == KeeperError.OK) {
-            // Without a chroot nothing was sent, so a read proves that there is a session.
+            // Without a chroot nothing has been sent yet, so use a read to confirm the session.
             znodes.exists(AclChangeZnode.LITERAL_PARENT, false, read -> ready.complete(null));
           } else {
             fail("cannot create the chroot: " + error);

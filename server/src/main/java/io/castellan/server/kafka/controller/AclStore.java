@@ -31,23 +31,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's access rules: reads them all, follows their changes, and makes some. Owned by the
- * controller lane; {@link #table} and {@link #change} are for any thread.
+ * Loads the cluster's ACLs from ZooKeeper, tracks changes and writes updates. Owned by the
+ * controller lane; {@link #table()} and {@link #change} are thread-safe.
  *
- * <p>As with settings, who changes a list writes it first and a notice after; the notices are
- * watched, and what they name is read again. Rules that cannot be read stay as they were, and if
- * there were none, nobody is let in: to pass over one that denies would open a door.
+ * <p>As with configs, a writer updates the ACL znode and then creates a change notification.
+ * Notifications are watched, and the resource they name is read again. If a resource's ACLs cannot
+ * be read, its previous ACLs stay in force. If it had none, all access is denied, because skipping
+ * a DENY entry could grant access.
  */
 public final class AclStore {
   private static final Logger log = LoggerFactory.getLogger(AclStore.class);
 
-  /** How long a notice is kept, so that no broker misses it. */
+  /** How long a change notification is kept so that every broker sees it. */
   private static final long KEEP_MS = TimeUnit.MINUTES.toMillis(15);
 
   private static final List<String> NOTICES =
       List.of(AclChangeZnode.LITERAL_PARENT, AclChangeZnode.EXTENDED_PARENT);
 
-  /** In the place of rules that were never understood. */
+  /** Substituted for ACLs that have never been read successfully. */
   private static final Set<AccessRule> NOBODY =
       Set.of(new AccessRule("User:*", "*", Operation.ALL, false));
 
@@ -59,13 +60,13 @@ public final class AclStore {
   private final CompletableFuture<Void> known = new CompletableFuture<>();
   private boolean following;
 
-  /** The lists as they are known; {@link #table} is made of them. */
+  /** The current ACLs, from which the published snapshot is built. */
   private Map<ResourcePattern, Set<AccessRule>> lists = new HashMap<>();
 
   private boolean publishing;
   private volatile AclTable table = AclTable.EMPTY;
 
-  /** What is known of all lists while they are read; null when nobody reads them. */
+  /** The ACLs read so far by a full load, or null if no load is in progress. */
   private @Nullable Map<ResourcePattern, Set<AccessRule>> gathered;
 
   /** Whether a change was missed during the current load, which must then be repeated. */
@@ -78,12 +79,12 @@ public final class AclStore {
     this.wallClockMs = wallClockMs;
   }
 
-  /** All rules, as far as they are known by now. */
+  /** Returns the latest snapshot of all ACLs. */
   public AclTable table() {
     return table;
   }
 
-  /** Follow the rules from now on; completes when all are known. */
+  /** Loads the ACLs and starts tracking changes. The future completes when all ACLs are loaded. */
   public CompletableFuture<Void> follow() {
     lane.execute(
         () -> {
@@ -93,19 +94,22 @@ public final class AclStore {
     return known;
   }
 
-  /** A new session has begun, without the watches of the last. */
+  /** Reloads after a session expiry, which drops all watches. */
   void onExpired() {
     if (following) {
       start();
     }
   }
 
-  /** Make the tree where it is missing, follow the notices, and read everything. */
+  /** Creates missing parent znodes, watches the notifications and loads all ACLs. */
   private void start() {
     znodes.createAll(AclZnode.parents(), () -> watch(0, this::readAll));
   }
 
-  /** Of what stands there now nothing is news, for everything is read after it. */
+  /**
+   * Watches the notification parents. Existing notifications are skipped because a full load
+   * follows.
+   */
   private void watch(int index, Runnable done) {
     if (index == NOTICES.size()) {
       done.run();
@@ -172,9 +176,9 @@ public final class AclStore {
     // Deleting the last ACL leaves a change notification behind; losing the data does not.
     if (fresh.isEmpty() && !lists.isEmpty() && lastSequences.isEmpty()) {
       log.error(
-          "All ACLs are missing from ZooKeeper, which may have lost its data. The ACLs loaded before"
-              + " stay in force, but not after a restart. Restore ZooKeeper or create them again"
-              + " resources={}",
+          "All ACLs are missing from ZooKeeper, which may have lost its data. The ACLs loaded"
+              + " before stay in force, but not after a restart. Restore ZooKeeper or create them"
+              + " again resources={}",
           lists.size());
     } else {
       lists = fresh;
@@ -185,7 +189,10 @@ public final class AclStore {
     }
   }
 
-  /** A change notification was unusable, so any resource may have changed. */
+  /**
+   * Reloads everything after an unusable change notification, because any resource may have
+   * changed.
+   */
   private void reload(String notification, Object reason) {
     log.warn(
         "Cannot read an ACL change notification; reloading all ACLs path={} reason={}",
@@ -199,10 +206,10 @@ public final class AclStore {
   }
 
   /**
-   * Make a table of the lists, one for all that have just come: a copy with each of them would take
-   * too long where there are many.
+   * Publishes one new snapshot for all changes queued on the lane, because a copy per change is too
+   * slow with many ACLs.
    *
-   * @param done runs when it counts
+   * @param done runs once the snapshot is visible
    */
   private void publish(Runnable done) {
     if (!publishing) {
@@ -217,8 +224,9 @@ public final class AclStore {
   }
 
   /**
-   * A partial list would open the resources that it lacks, so the ACLs loaded before stay in force,
-   * and a broker that has none does not start. After a session expiry, the next session reloads.
+   * Abandons a load whose listing failed. A partial result could open up the missing resources, so
+   * the previous ACLs stay in force, and a broker without any does not start. After a session
+   * expiry, the next session reloads.
    */
   private void onListFailure(String path, KeeperError error) {
     gathered = null;
@@ -236,7 +244,7 @@ public final class AclStore {
     }
   }
 
-  /** Without its session a reading is worth nothing: the next session begins another. */
+  /** Abandons the current load on session expiry. The next session starts another. */
   private void onFailure(KeeperError error) {
     if (error == KeeperError.SESSION_EXPIRED) {
       gathered = null;
@@ -251,8 +259,9 @@ public final class AclStore {
       onFailure(read.error());
       if (read.error() == KeeperError.NO_AUTH) {
         log.error(
-            "ZooKeeper denied reading the ACLs of a resource. Its previous ACLs stay in force; without"
-                + " any, only super users have access. Check the znode's permissions path={}",
+            "ZooKeeper denied reading the ACLs of a resource. Its previous ACLs stay in force;"
+                + " without any, only super users have access. Check the znode's permissions"
+                + " path={}",
             AclZnode.path(pattern));
       }
       return lists.getOrDefault(pattern, NOBODY);
@@ -262,15 +271,22 @@ public final class AclStore {
     } catch (ZnodeFormatException e) {
       Set<AccessRule> before = lists.get(pattern);
       if (before != null) {
-        log.error("{}: access rules stay as they were", e.getMessage());
+        log.error(
+            "Cannot parse an ACL znode, so the resource's previous ACLs stay in force. Fix or"
+                + " delete the znode: {}",
+            e.getMessage());
         return before;
       }
-      log.error("{}: only super users get at {}", e.getMessage(), pattern);
+      log.error(
+          "Cannot parse an ACL znode ({}). Only super users can access {} until the znode is fixed"
+              + " or deleted",
+          e.getMessage(),
+          pattern);
       return NOBODY;
     }
   }
 
-  /** One list is another now, also for a reading of all that has passed it. */
+  /** Updates the ACLs of one resource, including in a full load that has already read it. */
   private void put(ResourcePattern pattern, Set<AccessRule> rules, Runnable done) {
     set(lists, pattern, rules);
     if (gathered != null) {
@@ -288,7 +304,7 @@ public final class AclStore {
     }
   }
 
-  /** Whether an event was about access rules; then it is taken care of. */
+  /** Handles a watch event and returns whether it was about ACLs. */
   boolean onEvent(String path) {
     if (!NOTICES.contains(path)) {
       return false;
@@ -328,7 +344,7 @@ public final class AclStore {
                 AclZnode.path(pattern),
                 false,
                 read -> {
-                  log.info("access rules changed resource={}", pattern);
+                  log.info("Processing ACL change notification resource={}", pattern);
                   put(pattern, rules(pattern, read), () -> {});
                 });
           }
@@ -351,10 +367,10 @@ public final class AclStore {
   }
 
   /**
-   * Change the list of one resource, and let every broker know.
+   * Updates the ACLs of one resource and notifies all brokers.
    *
-   * @param change from the list as it stands to the one that shall be; may run more than once
-   * @param done takes {@code NONE}, or why the list is as it was
+   * @param updater maps the current entries to the new ones; may run more than once
+   * @param done receives {@code NONE} or the error
    */
   public void change(
       ResourcePattern pattern, UnaryOperator<Set<AccessRule>> change, Consumer<ErrorCode> done) {
@@ -362,8 +378,10 @@ public final class AclStore {
   }
 
   /**
-   * @param written what was to stand there when somebody was quicker: us, if the answer to the
-   *     write was lost and it was repeated
+   * Reads, updates and conditionally writes the ACLs, retrying on conflicts.
+   *
+   * @param attempted the entries of the write that conflicted, which may have been applied if its
+   *     response was lost and it was retried
    */
   private void changeOnLane(
       ResourcePattern pattern,
@@ -383,7 +401,9 @@ public final class AclStore {
           try {
             before = result.isOk() ? AclZnode.read(path, result.get().data()) : Set.of();
           } catch (ZnodeFormatException e) {
-            log.error("{}: not changed", e.getMessage());
+            log.error(
+                "Cannot update ACLs because their znode cannot be parsed. Fix or delete it: {}",
+                e.getMessage());
             done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
             return;
           }
@@ -400,7 +420,7 @@ public final class AclStore {
               error -> {
                 switch (error) {
                   case OK -> tell(pattern, after, done);
-                  // Somebody else was quicker: again, from what he has written.
+                  // A concurrent update won, so retry on top of it.
                   case BAD_VERSION, NODE_EXISTS, NO_NODE ->
                       changeOnLane(pattern, change, after, done);
                   default -> done.accept(Unwritten.error(error));

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What tools and brokers tell the controller through znodes: moves and elections that are wished
- * for, ISRs that leaders have changed, log directories that have failed. Owned by the controller
- * lane.
+ * Watches the znodes through which tools and brokers signal the controller: reassignments,
+ * preferred leader elections, ISR change notifications and log directory events. Owned by the
+ * controller lane.
  */
 final class AdminWatches {
   private static final Logger log = LoggerFactory.getLogger(AdminWatches.class);
@@ -38,8 +38,10 @@ final class AdminWatches {
   private final Set<String> notificationsBeingRead = new HashSet<>();
 
   /**
-   * @param perform carries out what the controller wants
-   * @param dropElections deletes the wish for elections
+   * Creates the watcher.
+   *
+   * @param outputHandler executes the controller's output
+   * @param deleteElectionZnode deletes the preferred replica election znode
    */
   AdminWatches(
       Controller controller,
@@ -54,7 +56,7 @@ final class AdminWatches {
     this.dropElections = dropElections;
   }
 
-  /** Look at everything, and leave the watches. */
+  /** Reads all of these znodes and sets the watches. */
   void start() {
     onEvent(PartitionListZnode.ISR_CHANGE_PARENT);
     onEvent(LogDirEventZnode.PARENT);
@@ -62,7 +64,7 @@ final class AdminWatches {
     onEvent(PartitionListZnode.PREFERRED_ELECTION_PATH);
   }
 
-  /** A watch fired. */
+  /** Handles a watch event. */
   void onEvent(String path) {
     switch (path) {
       case PartitionListZnode.ISR_CHANGE_PARENT ->
@@ -86,16 +88,18 @@ final class AdminWatches {
   }
 
   private void elect(List<TopicPartition> partitions) {
-    log.info("preferred elections wished for through ZooKeeper partitions={}", partitions.size());
+    log.info(
+        "Starting preferred leader election requested through ZooKeeper partitions={}",
+        partitions.size());
     perform.accept(controller.onElection(ElectionType.PREFERRED, partitions));
     dropElections.run();
   }
 
   /**
-   * Read a node that exists for as long as a wish is open; the watch is there either way.
+   * Reads a znode that exists while a request is pending, and watches it whether or not it exists.
    *
-   * @param nothing what a wish comes to that cannot be understood: it is granted like any other, so
-   *     that its node goes, and makes room for the next
+   * @param fallback stands in for an unparsable request, so that its znode is deleted like any
+   *     other and does not block the next one
    */
   private <T> void ifThere(
       String path, Function<byte @Nullable [], T> parse, T nothing, Consumer<T> wish) {
@@ -117,7 +121,7 @@ final class AdminWatches {
         });
   }
 
-  /** Read notifications that are new, then delete them, understood or not. */
+  /** Reads new notifications and then deletes them, even if they cannot be parsed. */
   private <T> void notifications(
       String parent,
       BiFunction<String, byte @Nullable [], T> parse,
@@ -160,12 +164,14 @@ final class AdminWatches {
         error -> {
           notificationsBeingRead.remove(path);
           if (error != KeeperError.OK && error != KeeperError.NO_NODE) {
-            log.warn("notification not deleted path={} error={}", path, error);
+            log.warn("Failed to delete notification znode path={} error={}", path, error);
           }
         });
   }
 
-  /** Leaders of releases before 2.7 write the ISR themselves. */
+  /**
+   * Reads the states of partitions whose leaders wrote the ISR directly, as brokers before 2.7 do.
+   */
   private void readIsrChanges(List<List<TopicPartition>> notifications, Runnable done) {
     Set<TopicPartition> changed = new LinkedHashSet<>();
     notifications.forEach(changed::addAll);
@@ -186,7 +192,7 @@ final class AdminWatches {
 
   private void readFailures(List<Integer> brokers, Runnable done) {
     for (int broker : new LinkedHashSet<>(brokers)) {
-      log.warn("logs have failed, or are there again broker={}", broker);
+      log.warn("Broker reported a log directory failure or recovery broker={}", broker);
       perform.accept(controller.onDirectoryFailed(broker));
     }
     done.run();

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Tells this broker's replicas what was decided, and everyone afterwards: a client that learns of a
- * leader here finds it leading. Changes become visible in the order in which they were announced.
- * Owned by the controller lane.
+ * Applies LeaderAndIsr updates to this broker's replicas and only then publishes the metadata
+ * change, so that a client never finds a leader that is not leading yet. Changes are published in
+ * submission order. Owned by the controller lane.
  */
 final class Announcements {
   private final PartitionHost host;
@@ -31,17 +31,17 @@ final class Announcements {
   private final Executor lane;
   private final ArrayDeque<Announcement> waiting = new ArrayDeque<>();
 
-  /** What replicas have answered, from their lanes; ours is woken once for all that it finds. */
+  /** Results from the replicas' lanes. The controller lane is woken once per batch. */
   private final Queue<Taken> answers = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean woken = new AtomicBoolean();
 
-  /** Told what replicas answered, by partition. */
+  /** Receives the replicas' error codes by partition. */
   interface Outcomes {
     void onTaken(List<PartitionDecision> decisions, Map<TopicPartition, ErrorCode> errors);
   }
 
-  /** A change, and how many replicas have not taken up theirs yet. */
+  /** A metadata change and the number of local replicas that have not applied it yet. */
   private static final class Announcement {
     private final ClusterDelta delta;
     private final Outcomes outcomes;
@@ -57,9 +57,11 @@ final class Announcements {
   private record Taken(Announcement announcement, PartitionDecision decision, ErrorCode error) {}
 
   /**
+   * Creates the applier.
+   *
    * @param host this broker's replicas
-   * @param image for the settings of topics
-   * @param publish makes a change visible
+   * @param image supplies topic configs
+   * @param publish makes a metadata change visible
    */
   Announcements(
       PartitionHost host,
@@ -73,14 +75,15 @@ final class Announcements {
   }
 
   /**
-   * Tell this broker's replicas their part, then everyone the change.
+   * Applies the local partition states, then publishes the delta.
    *
-   * @param outcomes told what the replicas answered
+   * @param listener receives the replicas' error codes
    */
   void announce(List<PartitionDecision> local, ClusterDelta delta, Outcomes outcomes) {
     Announcement last = waiting.peekLast();
     if (local.isEmpty() && last != null) {
-      last.delta.add(delta); // so that what waits does not grow with what happens meanwhile
+      // Merging keeps the queue from growing while replicas are slow.
+      last.delta.add(delta);
       return;
     }
     Announcement announcement = new Announcement(delta, outcomes, local.size());
@@ -92,7 +95,7 @@ final class Announcements {
     publishReady();
   }
 
-  /** Any thread. */
+  /** Queues a replica's result. May be called from any thread. */
   private void onTaken(Taken taken) {
     answers.add(taken);
     if (woken.compareAndSet(false, true)) {

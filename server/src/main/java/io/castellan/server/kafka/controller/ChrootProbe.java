@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a broker in its cluster when Apache Kafka reads another chroot from {@code
- * zookeeper.connect} than the intended one, such as {@code /kafka # comment}. Only ZooKeeper knows
- * whether a cluster lives there. Runs on the starting thread, before the broker exists.
+ * Keeps a broker in its cluster when Apache Kafka would parse a different chroot from {@code
+ * zookeeper.connect} than the intended one, as in {@code /kafka # comment}. It checks in ZooKeeper
+ * whether a cluster exists under the literal chroot. Runs on the startup thread, before the broker
+ * exists.
  */
 public final class ChrootProbe implements SessionListener {
   private static final Logger log = LoggerFactory.getLogger(ChrootProbe.class);
@@ -37,7 +38,8 @@ public final class ChrootProbe implements SessionListener {
   private ChrootProbe() {}
 
   /**
-   * Returns the configuration to start with. It connects to ZooKeeper only if the readings differ.
+   * Returns the config to start with. Connects to ZooKeeper only if the literal and intended
+   * chroots differ.
    *
    * @throws MembershipException if ZooKeeper does not respond within the connection timeout
    */
@@ -51,7 +53,7 @@ public final class ChrootProbe implements SessionListener {
     try (Transport transport = Transport.open("zk-probe", 1)) {
       clusterId = new ChrootProbe().clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // A start that was refused for its cluster id leaves an unused cluster behind.
+    // A start that failed on a cluster ID mismatch leaves an unused cluster behind.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;
@@ -107,7 +109,7 @@ public final class ChrootProbe implements SessionListener {
     return result;
   }
 
-  // The result of the one request says all there is to know about the session.
+  // Session events are ignored, because the result of the single request reflects them.
 
   @Override
   public void onConnected(SessionKey session) {}

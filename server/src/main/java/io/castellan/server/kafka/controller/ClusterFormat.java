@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this broker writes znodes: as {@code inter.broker.protocol.version} says, and where nobody
- * has set it, so that those who are in the cluster already can read them. A broker that takes the
- * place of one in an old cluster must not end the others.
+ * Chooses the znode format that this broker writes. It follows {@code
+ * inter.broker.protocol.version} if that is set, and otherwise uses a format that the existing
+ * brokers can read, so that joining an old cluster does not crash them.
  */
 final class ClusterFormat {
   private static final Logger log = LoggerFactory.getLogger(ClusterFormat.class);
@@ -19,7 +19,7 @@ final class ClusterFormat {
   private static final String OLD = "2.7";
   private static final String BEFORE_FEATURES = "2.6";
 
-  /** Brokers before it cannot read features that are written by later ones. */
+  /** Brokers before this version cannot read the feature znode that later ones write. */
   private static final String SINCE_NEW_FEATURES = "3.3";
 
   private ClusterFormat() {}
@@ -34,8 +34,9 @@ final class ClusterFormat {
             String set = settings.config().controller().interBrokerVersion();
             if (old != null && settings.format().featureVersion() > 1) {
               log.warn(
-                  "{}: {}, in a cluster that is written as by {} (expected: no brokers before {}"
-                      + " any more, as they cannot read what this one writes as the controller)",
+                  "{} is {}, but the cluster's znodes have the format of {}. Brokers older than {}"
+                      + " cannot read what this broker writes as controller; upgrade them first or"
+                      + " lower the setting",
                   KEY,
                   set,
                   old,
@@ -46,7 +47,7 @@ final class ClusterFormat {
           }
           if (old != null) {
             log.info(
-                "the cluster is of brokers before {}: znodes are written as {} does",
+                "The cluster was written by brokers older than {}, using the znode format of {}",
                 SINCE_NEW_FEATURES,
                 old);
           }
@@ -54,15 +55,22 @@ final class ClusterFormat {
         });
   }
 
-  /** As which old version the cluster is written; null for a new one. */
+  /**
+   * Returns the old protocol version that the feature znode indicates, or null for a current
+   * cluster.
+   */
   private static @Nullable String oldVersion(byte @Nullable [] data) {
     try {
       return !FeatureZnode.isOfOldBrokers(data)
           ? null
           : FeatureZnode.read(data).enabled() ? OLD : BEFORE_FEATURES;
     } catch (ZnodeFormatException damaged) {
-      log.error("{}: taken for that of an old cluster; set {}", damaged.getMessage(), KEY);
-      return OLD; // every broker can read what is written so
+      log.error(
+          "Cannot parse the feature znode ({}), assuming a cluster of old brokers. Set {} to"
+              + " override",
+          damaged.getMessage(),
+          KEY);
+      return OLD; // Every broker can read this format.
     }
   }
 }

@@ -40,11 +40,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This broker as a member of its cluster: connects, learns who it is, joins, and from then on stays
- * registered, stands for election, and keeps the published image up to date. Owned by the
- * controller lane; the public methods may be called from any thread.
+ * This broker's membership in its cluster. It connects to ZooKeeper, resolves the cluster and
+ * broker IDs, keeps the broker registered, runs for controller, and keeps the published cluster
+ * image current. Owned by the controller lane; the public methods are thread-safe.
  *
- * <p>Used in this order: {@link #connect}, {@link #identify}, {@link #join}, {@link #close}.
+ * <p>Call {@link #connect}, {@link #identify}, {@link #join} and {@link #close} in this order.
  */
 public final class ClusterMember implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterMember.class);
@@ -76,7 +76,7 @@ public final class ClusterMember implements AutoCloseable {
   private long sessionId;
   private boolean closed;
 
-  /** What exists once the broker has joined. */
+  /** The components that exist once the broker has joined. */
   private record Membership(Registration registration, Election election, ConfigChanges configs) {}
 
   private ClusterMember(
@@ -112,14 +112,13 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Start the session in ZooKeeper.
+   * Starts the ZooKeeper session.
    *
-   * @param servers where ZooKeeper is
-   * @param links the way to other brokers
+   * @param clientFactory creates clients for other brokers
    * @param lane the controller lane
-   * @param sessionFile where to keep the session's key, so that after a kill the next process can
-   *     end the session and register at once; null to keep it nowhere. Derived: deleting it costs
-   *     time only
+   * @param sessionFile stores the session's key, so that after a kill the next process can close
+   *     the session and register immediately; null to disable. The file is derived state: deleting
+   *     it only costs time.
    */
   public static ClusterMember connect(
       MemberSettings settings,
@@ -133,11 +132,11 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Make the tree where it is missing, and learn the cluster's id and the broker's.
+   * Creates missing top-level znodes and resolves the cluster ID and broker ID.
    *
-   * @param storedBrokerId what meta.properties says
-   * @return fails with {@link MembershipException} when there is no session within {@code
-   *     zookeeper.connection.timeout.ms}, or ZooKeeper refuses something
+   * @param storedBrokerId the broker ID in meta.properties
+   * @return a future that fails with {@link MembershipException} if there is no session within
+   *     {@code zookeeper.connection.timeout.ms} or ZooKeeper rejects an operation
    */
   public CompletableFuture<MemberIdentity> identify(OptionalInt storedBrokerId) {
     lane.execute(
@@ -160,14 +159,16 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Register, stand for election, and take part until {@link #close}.
+   * Registers the broker, runs for controller, and stays in the cluster until {@link #close}.
    *
    * @param host this broker's replicas
-   * @param places what the broker advertises; asked likewise
-   * @param mayLackRecords whether its logs may lack what they had when it last ran; asked at each
-   *     registration, on the controller lane, and when {@link #reviseRegistration} says so
-   * @return completes when a controller is known and, if it is this broker, its replicas have taken
-   *     up their roles; fails with {@link MembershipException} when the id is taken
+   * @param endpoints supplies the advertised endpoints on the controller lane, at each registration
+   *     and after {@link #reviseRegistration}
+   * @param possibleDataLoss whether the logs may have lost records since the last run; called at
+   *     the same times
+   * @return a future that completes when a controller is known and, if it is this broker, the local
+   *     replicas have applied their states; it fails with {@link MembershipException} if the broker
+   *     ID is in use
    */
   public CompletableFuture<Void> join(
       PartitionHost host, Supplier<List<BrokerEndpoint>> places, BooleanSupplier mayLackRecords) {
@@ -175,7 +176,7 @@ public final class ClusterMember implements AutoCloseable {
     return joined;
   }
 
-  /** What this broker says of itself has changed. */
+  /** Rewrites the broker's registration after its content has changed. */
   public void reviseRegistration() {
     lane.execute(
         () -> {
@@ -185,25 +186,28 @@ public final class ClusterMember implements AutoCloseable {
         });
   }
 
-  /** What is known of the cluster now. */
+  /** Returns the latest published cluster image. */
   public ClusterImage image() {
     return image;
   }
 
-  /** This broker's id; -1 before {@link #identify} is done. */
+  /** Returns this broker's ID, or -1 before {@link #identify} completes. */
   public int brokerId() {
     return brokerId;
   }
 
-  /** This broker's epoch: the czxid of its registration; -1 before it is registered. */
+  /**
+   * Returns this broker's epoch, which is the czxid of its registration, or -1 before it is
+   * registered.
+   */
   public long brokerEpoch() {
     return brokerEpoch;
   }
 
   /**
-   * A controller speaks.
+   * Records the epoch of a controller request.
    *
-   * @return the newest epoch of a controller that this broker has heard of, or has been itself
+   * @return the highest controller epoch that this broker has seen or held
    */
   public int onControllerEpoch(int epoch) {
     ControllerTerms own = this.terms;
@@ -212,10 +216,10 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Take up what another broker's controller tells.
+   * Applies an UpdateMetadata request from the controller on another broker.
    *
-   * @param news makes of the image what changes
-   * @param whenShown runs on the controller lane once the image shows it
+   * @param update computes the delta from the current image
+   * @param onPublished runs on the controller lane once the image contains the change
    */
   public void onNews(Function<ClusterImage, ClusterDelta> news, Runnable whenShown) {
     lane.execute(() -> show(news.apply(current()), whenShown));
@@ -228,9 +232,8 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Read the settings of users into the image: clients may have to prove who they are before this
-   * broker has joined, and one that is told that it does not exist never asks again. Once the
-   * broker has joined, they are followed.
+   * Loads the user configs into the image. Clients may authenticate before the broker has joined,
+   * and they do not retry if their user is unknown. After joining, these configs are kept current.
    */
   public CompletableFuture<Void> readUsers() {
     CompletableFuture<Void> known = new CompletableFuture<>();
@@ -239,16 +242,16 @@ public final class ClusterMember implements AutoCloseable {
     return known;
   }
 
-  /** Whether this broker is the controller, as the image has it. */
+  /** Returns whether the image names this broker as the controller. */
   public boolean isController() {
     return brokerId >= 0 && image.controllerId() == brokerId;
   }
 
   /**
-   * Ask the controller for something, if this broker is it.
+   * Runs an action against the local controller.
    *
-   * @param asker runs on the controller lane; takes null when another broker is the controller, or
-   *     this one has not read the cluster yet
+   * @param action runs on the controller lane; receives null if another broker is the controller or
+   *     this one has not loaded the cluster state yet
    */
   public void askController(Consumer<@Nullable ControllerDesk> asker) {
     lane.execute(
@@ -258,52 +261,51 @@ public final class ClusterMember implements AutoCloseable {
         });
   }
 
-  /** Whether the cluster's topics have ids; known once {@link #identify} is done. */
+  /** Returns whether the cluster's topics have IDs. Valid once {@link #identify} completes. */
   public boolean givesTopicIds() {
     return format.topicIds();
   }
 
-  /** How replication fares, of which the controller counts its part. */
+  /** Returns the replication counters, to which the controller contributes. */
   public ReplicationCounts counts() {
     return counts;
   }
 
-  /** How its session in ZooKeeper fares. */
+  /** Returns the ZooKeeper session counters. */
   public SessionCounts sessionCounts() {
     return sessionCounts;
   }
 
-  /** What this member was configured with. */
   public MemberSettings settings() {
     return settings;
   }
 
-  /** Writes topics, partitions and settings. */
+  /** Returns a writer for topics, partitions and their configs. */
   public TopicAdmin topicAdmin() {
     return new TopicAdmin(this, znodes, lane, format);
   }
 
-  /** Writes the settings of all others than topics and brokers. */
+  /** Returns a writer for entity configs. */
   public EntityAdmin entityAdmin() {
     return new EntityAdmin(znodes, lane);
   }
 
-  /** Says which features the cluster uses. */
+  /** Returns a writer for the finalized features. */
   public FeatureAdmin featureAdmin() {
     return new FeatureAdmin(znodes, lane, format, this::publish, this::publishPending);
   }
 
-  /** The cluster's access rules, which are followed once somebody has asked for that. */
+  /** Returns the ACL store, which loads and tracks ACLs only on request. */
   public AclStore accessRules() {
     return accessRules;
   }
 
-  /** The cluster's delegation tokens, which are read once somebody wants to follow them. */
+  /** Returns the delegation token store, which loads and tracks tokens only on request. */
   public TokenStore tokens() {
     return tokens;
   }
 
-  /** Hands out blocks of producer ids. */
+  /** Returns the source of producer ID blocks for this broker. */
   public ProducerIdBlocks producerIdBlocks() {
     ProducerIdBlocks znode = new ZnodeProducerIds(znodes, lane, this::brokerId);
     return settings.protocol().isAtLeast(ControllerProducerIds.SINCE)
@@ -315,29 +317,28 @@ public final class ClusterMember implements AutoCloseable {
         : znode;
   }
 
-  /** Has the changes of ISRs written that leaders here ask for. */
+  /** Returns the channel through which local leaders submit ISR changes. */
   public IsrRequests isrRequests() {
     return settings.protocol().isAtLeast(ControllerIsrRequests.SINCE)
         ? new ControllerIsrRequests(this, controllerLink, lane)
         : new ZnodeIsrRequests(znodes, format, lane);
   }
 
-  /** Hands out blocks of producer ids to another broker. */
+  /** Returns a source of producer ID blocks on behalf of another broker. */
   public ProducerIdBlocks producerIdBlocks(int otherBrokerId) {
     return new ZnodeProducerIds(znodes, lane, () -> otherBrokerId);
   }
 
-  /** Keeps the offsets of consumers of 0.8. */
+  /** Returns the store for ZooKeeper-based offsets of Kafka 0.8 consumers. */
   public ZooKeeperOffsets offsets() {
     return new ZnodeOffsets(znodes, lane);
   }
 
   /**
-   * Wait until the image shows something.
+   * Waits until the cluster image satisfies a condition.
    *
-   * @param timeoutMs how long at most
-   * @param shown runs on the controller lane with the first image that shows what is wanted
-   * @param timedOut runs there instead when that takes too long
+   * @param onSatisfied runs on the controller lane with the first image that satisfies it
+   * @param onTimeout runs on the controller lane instead if the timeout expires
    */
   public void await(
       Predicate<ClusterImage> wanted,
@@ -348,26 +349,27 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Follow the image.
+   * Sets the single image listener.
    *
-   * @param listener told, on the controller lane, every image with the one before it; one for all
+   * @param listener called on the controller lane with the previous and the new image
    */
   public void onImage(BiConsumer<ClusterImage, ClusterImage> listener) {
     lane.execute(() -> imageListener = listener);
   }
 
   /**
-   * Tell the controller that one of this broker's log directories has failed (KIP-112), or has logs
-   * again that had failed: it asks for each replica. Any thread.
+   * Notifies the controller that a log directory has failed (KIP-112) or that failed logs have
+   * recovered. The controller then checks each replica.
    */
   public void reportLogDirectory() {
     lane.execute(() -> Registration.reportDirectory(znodes, brokerId));
   }
 
   /**
-   * Have others lead what this broker leads, and be the controller, before it stops.
+   * Moves partition leadership and the controller role to other brokers before shutdown.
    *
-   * @return completes when that is done or {@code controlled.shutdown.max.retries} have been made
+   * @return a future that completes on success or after {@code controlled.shutdown.max.retries}
+   *     attempts
    */
   public CompletableFuture<Void> relinquish() {
     return joined.isDone() && !joined.isCompletedExceptionally()
@@ -382,7 +384,7 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /** Leave: the registration goes with the session. Waits for it, at most a second. */
+  /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
   @Override
   public void close() {
     lane.execute(
@@ -395,7 +397,8 @@ public final class ClusterMember implements AutoCloseable {
           controllerLink.close();
         });
     if (zk.end()) {
-      sessionFile.clear(); // else the next process ends the session, as after a kill
+      // Otherwise the next process closes the session, as after a kill.
+      sessionFile.clear();
     }
   }
 
@@ -408,9 +411,10 @@ public final class ClusterMember implements AutoCloseable {
             () -> {
               if (sessionId == 0) {
                 failStart(
-                    "zookeeper: "
+                    "Cannot connect to ZooKeeper at "
                         + settings.config().zooKeeper().servers()
-                        + ": no session (expected: one within zookeeper.connection.timeout.ms, "
+                        + ". Check zookeeper.connect and that ZooKeeper is running (no session"
+                        + " within zookeeper.connection.timeout.ms="
                         + timeoutMs
                         + ")");
               }
@@ -460,9 +464,9 @@ public final class ClusterMember implements AutoCloseable {
     enter(membership);
     waiters.await(
         current(),
-        shown -> shown.controllerId() >= 0,
+        candidate -> candidate.controllerId() >= 0,
         Long.MAX_VALUE >> 24,
-        shown -> joined.complete(null),
+        matched -> joined.complete(null),
         () -> {});
   }
 
@@ -474,7 +478,7 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /** In a session: follow the settings, register, look for a controller. */
+  /** Starts a session's work: watches configs, registers the broker and checks for a controller. */
   private void enter(Membership member) {
     member.configs.start(() -> register(member));
   }
@@ -492,15 +496,18 @@ public final class ClusterMember implements AutoCloseable {
     if (!joined.isDone()) {
       failStart(why);
     } else if (!closed) {
-      log.error("{}; trying again", why);
+      log.error("Broker registration failed, retrying: {}", why);
       Timer unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(member));
     }
   }
 
-  /** All have agreed on something that this release does not know: it must not take part. */
+  /**
+   * Stops the broker because the cluster has finalized a feature level that this release does not
+   * support.
+   */
   private void onUnknownFeature(String why) {
     if (joined.isDone()) {
-      throw new IllegalStateException(why); // which ends the lane, and with it the process
+      throw new IllegalStateException(why); // This stops the lane and with it the process.
     }
     failStart(why);
   }
@@ -535,19 +542,22 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /** The image with what was published in this drain; on the lane. */
+  /** Publishes pending changes and returns the image. Must be called on the lane. */
   private ClusterImage current() {
     publishPending();
     return image;
   }
 
-  /** This broker's term as the controller; null when it is not. On the lane. */
+  /**
+   * Returns the active controller's driver, or null if this broker is not the controller. Must be
+   * called on the lane.
+   */
   @Nullable ControllerDriver driver() {
     lane.assertOwner();
     return terms == null ? null : terms.driver();
   }
 
-  /** Follows the session, on the lane. */
+  /** Handles ZooKeeper session and watch events on the lane. */
   private final class Listener implements SessionListener {
     @Override
     public void onConnected(SessionKey session) {
@@ -559,7 +569,7 @@ public final class ClusterMember implements AutoCloseable {
 
     @Override
     public void onDisconnected() {
-      log.debug("zookeeper disconnected session=0x{}", Long.toHexString(sessionId));
+      log.debug("Disconnected from ZooKeeper session=0x{}", Long.toHexString(sessionId));
     }
 
     @Override
@@ -578,12 +588,15 @@ public final class ClusterMember implements AutoCloseable {
 
     @Override
     public void onAuthFailed() {
-      failStart("zookeeper: refused our identity (expected: credentials that it knows)");
+      failStart(
+          "ZooKeeper authentication failed. Check the broker's ZooKeeper client credentials in its"
+              + " JAAS config");
     }
 
     @Override
     public void onEvent(EventType type, String path) {
-      // These are followed before the broker joins, and a watch that is passed over is the last.
+      // ACLs and tokens are watched before the broker joins, and a skipped event would not re-arm
+      // its watch.
       if (closed || accessRules.onEvent(path) || tokens.onEvent(path) || membership == null) {
         return;
       }

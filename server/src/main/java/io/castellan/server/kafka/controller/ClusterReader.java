@@ -33,13 +33,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the cluster from ZooKeeper, leaving the watches that tell of its changes. Owned by the
+ * Reads the cluster state from ZooKeeper and sets the watches that report its changes. Owned by the
  * controller lane.
  *
- * <p>What vanishes while it is read is left out, and what cannot be understood is left out loudly:
- * one bad znode must not keep a cluster from having a controller. When the session expires, lists,
- * brokers and topics that were asked for are not told any more: what could not be read is not gone.
- * Whoever asked starts anew with the next session.
+ * <p>A znode deleted during the read is skipped. An unparsable znode is logged and skipped, so that
+ * one bad znode cannot leave the cluster without a controller. On session expiry, the callbacks for
+ * listings, brokers and topics are not called, because unread data must not look deleted. The
+ * caller restarts in the next session.
  */
 final class ClusterReader {
   private static final Logger log = LoggerFactory.getLogger(ClusterReader.class);
@@ -51,8 +51,8 @@ final class ClusterReader {
   }
 
   /**
-   * The names of a node's children, with a watch on them; empty when the node is missing, and not
-   * told when they cannot be read: an error is no empty list.
+   * Lists and watches a znode's children. A missing znode yields an empty set. On other errors the
+   * callback is not called.
    */
   void names(String path, Consumer<Set<String>> done) {
     znodes.children(
@@ -62,12 +62,12 @@ final class ClusterReader {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             done.accept(namesOf(result));
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
-            log.error("zookeeper list failed path={} error={}", path, result.error());
+            log.error("Failed to list ZooKeeper children path={} error={}", path, result.error());
           }
         });
   }
 
-  /** The live brokers, with watches on their coming, going and changing. */
+  /** Reads the live brokers and watches both the list and each registration. */
   void brokers(Consumer<Map<Integer, BrokerImage>> done) {
     names(
         BrokerZnode.PARENT,
@@ -94,10 +94,10 @@ final class ClusterReader {
   }
 
   /**
-   * Topics with their partitions' states, with watches on their assignments.
+   * Reads topics with their partition states and watches their assignments.
    *
-   * @param known topics as this broker knows them: to understand where thousands of partitions are
-   *     to be takes its time, in which their states can come
+   * @param known the topics in this broker's image, whose states are prefetched while large
+   *     assignments are still being read and parsed
    */
   void topics(
       Collection<String> names, Map<String, TopicImage> known, Consumer<List<TopicSnapshot>> done) {
@@ -122,7 +122,7 @@ final class ClusterReader {
         });
   }
 
-  /** The highest epoch of a controller that any partition's state names; 0 where there is none. */
+  /** Reads the highest controller epoch in any partition state, or 0 if there is none. */
   void newestControllerEpoch(IntConsumer done) {
     names(
         TopicZnode.PARENT,
@@ -152,7 +152,8 @@ final class ClusterReader {
   }
 
   /**
-   * The same of topics that have just appeared: most often none of their partitions has a state.
+   * Reads newly created topics, skipping the state reads for those that have no partitions znode
+   * yet.
    */
   void newTopics(Collection<String> names, Consumer<List<TopicSnapshot>> done) {
     Set<String> begun = new HashSet<>();
@@ -201,7 +202,9 @@ final class ClusterReader {
         done);
   }
 
-  /** A topic's assignment alone, with a watch on it; null when there is none. */
+  /**
+   * Reads and watches a topic's assignment. The callback receives null if the topic does not exist.
+   */
   void topic(String name, Consumer<@Nullable TopicSnapshot> done) {
     znodes.read(
         TopicZnode.path(name),
@@ -214,7 +217,7 @@ final class ClusterReader {
         topic, TopicZnode.read(topic, node.data()), node.stat().version(), new HashMap<>());
   }
 
-  /** A partition's state; null when there is none. */
+  /** Reads a partition's state. The callback receives null if there is none. */
   void state(String topic, int partition, Consumer<TopicSnapshot.@Nullable VersionedState> done) {
     znodes.read(
         PartitionStateZnode.path(topic, partition),
@@ -223,10 +226,11 @@ final class ClusterReader {
   }
 
   /**
-   * A partition's state as it stands: what cannot be understood is not written over.
+   * Reads a partition's state and distinguishes a missing one from an unreadable one, which must
+   * not be overwritten.
    *
-   * @param done takes null when there is none
-   * @param unreadable runs instead when there is one that cannot be read
+   * @param done receives null if there is no state
+   * @param unreadable runs instead if the state exists but cannot be read
    */
   void stateIfReadable(
       TopicPartition partition,
@@ -257,7 +261,7 @@ final class ClusterReader {
         PartitionStateZnode.read(topic, partition, node.data()), node.stat().version());
   }
 
-  /** The settings of many entities: each of these children of a parent that can be read. */
+  /** Reads the configs of the named children of a parent, skipping unreadable ones. */
   void configs(
       String parent,
       Collection<String> names,
@@ -276,13 +280,13 @@ final class ClusterReader {
         done);
   }
 
-  /** The settings of some topics. */
+  /** Reads the configs of the given topics. */
   void topicConfigs(Collection<String> topics, Consumer<ClusterDelta> done) {
     ClusterDelta found = new ClusterDelta();
     configs(ConfigZnode.TOPICS, topics, found::putTopicConfig, () -> done.accept(found));
   }
 
-  /** The settings of all users. */
+  /** Reads the configs of all users. */
   void users(Consumer<ClusterDelta> done) {
     ClusterDelta found = new ClusterDelta();
     znodes.children(
@@ -296,7 +300,7 @@ final class ClusterReader {
                 () -> done.accept(found)));
   }
 
-  /** The settings of one entity; empty when it has none. */
+  /** Reads one entity's config, which is empty if it is missing or unreadable. */
   void config(String path, Consumer<Map<String, String>> done) {
     znodes.read(
         path,
@@ -309,8 +313,8 @@ final class ClusterReader {
   }
 
   /**
-   * The settings of one entity that is served already; empty when it has none, and not told when
-   * they cannot be read: it keeps those that it has.
+   * Reads one entity's config, which is empty if it is missing. The callback is not called if the
+   * config is unreadable, so the entity keeps its current config.
    */
   void configIfReadable(String path, Consumer<Map<String, String>> done) {
     znodes.read(
@@ -327,7 +331,7 @@ final class ClusterReader {
         });
   }
 
-  /** Where a partition's state is, and belongs. */
+  /** A partition whose state is to be read, and the map that receives it. */
   private record StateOf(
       String topic, int partition, Map<Integer, TopicSnapshot.VersionedState> states) {
     String path() {
@@ -336,7 +340,7 @@ final class ClusterReader {
   }
 
   private void states(List<StateOf> all, Runnable done) {
-    // Thousands of partitions have a handful of states between them.
+    // Thousands of partitions share a few distinct states, so parse each only once.
     Map<String, PartitionStateZnode> known = new HashMap<>();
     Set<StateOf> unread = new HashSet<>();
     znodes.readAll(
@@ -386,19 +390,19 @@ final class ClusterReader {
     return result.isOk() ? Set.copyOf(result.get().children()) : Set.of();
   }
 
-  /** What a node says; null when it is not there, or says nothing that can be understood. */
+  /** Returns the parsed znode data, or null if the znode is missing or cannot be read or parsed. */
   static <T> @Nullable T understood(
       ZkResult<GetData.Response> result, Function<GetData.Response, T> read) {
     if (!result.isOk()) {
       if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.SESSION_EXPIRED) {
-        log.error("zookeeper read failed error={}", result.error());
+        log.error("Failed to read a znode error={}", result.error());
       }
       return null;
     }
     try {
       return read.apply(result.get());
     } catch (ZnodeFormatException e) {
-      log.error("{}: left out", e.getMessage());
+      log.error("Skipping a znode that cannot be parsed: {}", e.getMessage());
       return null;
     }
   }

@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the settings of topics, brokers, users, clients, addresses and groups, and the features
- * that the cluster uses. Owned by the controller lane.
+ * Tracks the dynamic configs of topics, brokers, users, clients, IP addresses and groups, and the
+ * finalized features. Owned by the controller lane.
  *
- * <p>Whoever changes settings writes them first and a notification after; we watch the
- * notifications and read again what they name. The notifications of the first look are skipped,
- * because everything is read after it.
+ * <p>A writer updates the config znode and then creates a change notification. This class watches
+ * the notifications and rereads the entity that each one names. Notifications that exist at the
+ * start are skipped, because a full load follows.
  */
 final class ConfigChanges {
   private static final Logger log = LoggerFactory.getLogger(ConfigChanges.class);
 
-  /** How long a notification is kept, so that no broker misses it. */
+  /** How long a change notification is kept so that every broker sees it. */
   private static final long KEEP_MS = TimeUnit.MINUTES.toMillis(15);
 
   private static final String TOPICS = "topics/";
@@ -49,9 +49,11 @@ final class ConfigChanges {
   private long lastSequence = -1;
 
   /**
-   * @param publish makes settings visible
-   * @param onTopicConfig told of a topic whose settings have changed
-   * @param onBrokerConfig runs when those of a broker, or of all, have changed
+   * Creates the watcher.
+   *
+   * @param publish makes config changes visible
+   * @param onTopicConfig called when a topic's config changes
+   * @param onBrokerConfig runs when a broker's config or the cluster-wide default changes
    */
   ConfigChanges(
       Znodes znodes,
@@ -71,7 +73,7 @@ final class ConfigChanges {
     this.onBrokerConfig = onBrokerConfig;
   }
 
-  /** Begin to follow, and read everything; also in a new session, which has lost its watches. */
+  /** Sets the watches and loads all configs. Called again in each new session. */
   void start(Runnable done) {
     own.start();
     features.look();
@@ -87,7 +89,7 @@ final class ConfigChanges {
         });
   }
 
-  /** Whether a watch that has fired was ours. */
+  /** Handles a watch event and returns whether it was about configs or features. */
   boolean onEvent(String path) {
     if (path.equals(FeatureZnode.PATH)) {
       features.look();
@@ -130,7 +132,7 @@ final class ConfigChanges {
           seenCtimeMs.put(name, result.get().stat().ctimeMs());
           String entity = ConfigChangeZnode.read(path, result.get().data());
           if (entity == null) {
-            log.warn("config change not understood path={}", path);
+            log.warn("Ignoring a config change notification in an unknown format path={}", path);
           } else if (entity.startsWith(TOPICS)) {
             readTopic(entity.substring(TOPICS.length()));
           } else if (entity.startsWith(BROKERS)) {
@@ -147,7 +149,7 @@ final class ConfigChanges {
     reader.configIfReadable(
         ConfigZnode.topicPath(topic),
         config -> {
-          log.info("topic config changed topic={} config={}", topic, config);
+          log.info("Topic config changed topic={} config={}", topic, config);
           ClusterDelta delta = new ClusterDelta();
           delta.putTopicConfig(topic, config);
           publish.accept(delta);
@@ -159,7 +161,7 @@ final class ConfigChanges {
     reader.configIfReadable(
         ConfigZnode.BROKERS + "/" + brokerId,
         config -> {
-          log.info("broker config changed broker={} keys={}", brokerId, config.keySet());
+          log.info("Broker config changed broker={} keys={}", brokerId, config.keySet());
           ClusterDelta delta = new ClusterDelta();
           delta.putBrokerConfig(brokerId, config);
           publish.accept(delta);
@@ -171,7 +173,7 @@ final class ConfigChanges {
     reader.configIfReadable(
         ConfigZnode.USERS + "/" + name,
         config -> {
-          log.info("user config changed user={} keys={}", name, config.keySet());
+          log.info("User config changed user={} keys={}", name, config.keySet());
           ClusterDelta delta = new ClusterDelta();
           delta.putUserConfig(EntityName.read(name), config);
           publish.accept(delta);
@@ -188,7 +190,8 @@ final class ConfigChanges {
                 ConfigZnode.TOPICS,
                 (topic, config) -> {
                   delta.putTopicConfig(topic, config);
-                  onTopicConfig.accept(topic, config); // it may have changed between two sessions
+                  // The config may have changed between sessions.
+                  onTopicConfig.accept(topic, config);
                 },
                 () ->
                     children(

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where an elected controller is asked for something. On the controller lane only, where the
- * callbacks run, too; got from {@link ClusterMember#askController}.
+ * The operations that request handlers can invoke on the local active controller. Obtained from
+ * {@link ClusterMember#askController}. Use it only on the controller lane, where its callbacks also
+ * run.
  */
 public final class ControllerDesk {
   private static final Logger log = LoggerFactory.getLogger(ControllerDesk.class);
@@ -33,26 +34,32 @@ public final class ControllerDesk {
     this.driver = driver;
   }
 
-  /** Whether this broker is the controller still: what was begun may not have been written else. */
+  /**
+   * Returns whether this broker is still the controller. If not, started changes may not have been
+   * written.
+   */
   public boolean isActive() {
     return driver.isActive();
   }
 
-  /** Whether a broker is registered under this epoch (KIP-380); -1 is one that does not say. */
+  /**
+   * Returns whether the broker is registered with this epoch (KIP-380). An epoch of -1 matches any
+   * registration.
+   */
   public boolean knows(int broker, long epoch) {
     long known = controller().brokerEpoch(broker);
     return known >= 0 && (epoch == -1 || epoch == known);
   }
 
-  /** The topic of this id, be it visible to clients or not; null when there is none. */
+  /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
   public @Nullable String topicName(Uuid topicId) {
     return controller().topicName(topicId);
   }
 
   /**
-   * Have other ISRs written, all that can be together.
+   * Applies ISR changes, batching their writes where possible.
    *
-   * @param done takes the verdict on each, once it stands or cannot
+   * @param done receives the result of each request once it is stored or rejected
    */
   public void changeIsrs(Collection<IsrAsk> asks, BiConsumer<IsrAsk, IsrVerdict> done) {
     if (!driver.isActive()) {
@@ -79,13 +86,13 @@ public final class ControllerDesk {
   }
 
   /**
-   * A broker is about to stop: give away what it leads.
+   * Moves leadership away from a broker that is shutting down.
    *
-   * @param done takes the partitions that it still leads, because nobody else can; null when this
-   *     broker is the controller no more
+   * @param done receives the partitions that it still leads because no other replica can, or null
+   *     if this broker is no longer the controller
    */
   public void relieve(int broker, Consumer<@Nullable List<TopicPartition>> done) {
-    log.info("broker is about to stop broker={}", broker);
+    log.info("Starting controlled shutdown of broker={}", broker);
     driver.perform(controller().onLeaving(broker));
     driver
         .waiters()
@@ -95,11 +102,11 @@ public final class ControllerDesk {
   }
 
   /**
-   * Hold elections.
+   * Runs leader elections.
    *
-   * @param partitions null for all that need one
-   * @param done takes the outcomes by partition, {@code ELECTION_NOT_NEEDED} for those where
-   *     nothing was to be done
+   * @param partitions null for all partitions that need one
+   * @param done receives the result for each partition, which is {@code ELECTION_NOT_NEEDED} if
+   *     nothing had to change
    */
   public void elect(
       ElectionType type,
@@ -132,27 +139,27 @@ public final class ControllerDesk {
     return now == ErrorCode.ELECTION_NOT_NEEDED ? ErrorCode.NONE : now;
   }
 
-  /** What stands against moving a partition; null for nothing. See {@link #reassign}. */
+  /** Returns why a reassignment is invalid, or null if it is valid. See {@link #reassign}. */
   public @Nullable Objection judge(TopicPartition partition, @Nullable List<Integer> target) {
     return controller().judge(partition, target);
   }
 
   /**
-   * Move a partition, against which nothing stands.
+   * Starts a validated reassignment.
    *
-   * @param target broker ids; null to give up the move that is under way
+   * @param target the target replicas, or null to cancel the ongoing reassignment
    */
   public void reassign(TopicPartition partition, @Nullable List<Integer> target) {
-    log.info("reassignment partition={} target={}", partition, target);
+    log.info("Reassignment requested partition={} target={}", partition, target);
     driver.perform(controller().onReassignment(partition, target));
   }
 
-  /** Whether a move would end with more or fewer replicas than the partition has. */
+  /** Returns whether the reassignment would change the partition's replication factor. */
   public boolean changesFactor(TopicPartition partition, List<Integer> target) {
     return controller().replicaCount(partition) != target.size();
   }
 
-  /** Run something once no write of these partitions is on its way. */
+  /** Runs an action once none of these partitions has a write in flight. */
   public void whenSettled(List<TopicPartition> partitions, Runnable then) {
     driver
         .waiters()
@@ -161,12 +168,12 @@ public final class ControllerDesk {
             then);
   }
 
-  /** Why a move has not begun although nothing stood against it; null if it has. */
+  /** Returns why a valid reassignment did not start, or null if it started. */
   public @Nullable Objection refusal(TopicPartition partition) {
     return controller().refusal(partition);
   }
 
-  /** The moves that are under way. */
+  /** Returns the ongoing reassignments. */
   public Map<TopicPartition, TopicZnode.Assignment> reassignments() {
     return controller().reassignments();
   }

@@ -35,15 +35,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives a controller from its election to its resignation: reads what it must know, and carries
- * out what it decides. Owned by the controller lane.
+ * Runs the controller state machine from election to resignation: loads its input from ZooKeeper
+ * and executes its output. Owned by the controller lane.
  */
 final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   private static final Logger log = LoggerFactory.getLogger(ControllerDriver.class);
   private static final int FIRST_BALANCE_MS = 5000;
   private static final int TOO_LONG_PAUSE_MS = 10_000;
 
-  /** How many partitions a log line names. */
+  /** The maximum number of partitions listed in one log line. */
   private static final int MOST_NAMED = 10;
 
   private final int brokerId;
@@ -64,10 +64,13 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   private final ElectedLeaders elected;
   private final PartitionLogger refusals;
 
-  /** What has happened while the cluster was read: a watch fires once. */
+  /**
+   * Watch events received during the initial load. They are replayed because a watch fires only
+   * once.
+   */
   private final Set<Fired> early = new LinkedHashSet<>();
 
-  /** States that have been written, and their versions, of which the controller is to be told. */
+  /** The versions of written states that have not been passed to the state machine yet. */
   private Map<TopicPartition, Integer> written = new LinkedHashMap<>();
 
   private boolean started;
@@ -75,7 +78,7 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
 
   private record Fired(EventType type, String path) {}
 
-  /** What the cluster is when the controller begins. */
+  /** The cluster state loaded after the election. */
   private static final class FirstLook {
     private Map<Integer, BrokerImage> brokers = Map.of();
     private List<TopicSnapshot> topics = List.of();
@@ -83,8 +86,10 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   }
 
   /**
-   * @param visibleTopics the topics that clients see now, by name
-   * @param publishConfigs makes settings visible at once, ahead of what is being announced
+   * Creates the driver for one controller epoch.
+   *
+   * @param visibleTopics the topics currently visible to clients, by name
+   * @param publishConfigs publishes configs immediately, ahead of pending metadata changes
    */
   ControllerDriver(
       int brokerId,
@@ -126,8 +131,8 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   }
 
   /**
-   * The controller was elected: read the cluster and begin. Everything is asked for at once; what
-   * changes after it was read fires a watch.
+   * Loads the cluster state and starts the controller. All reads are issued concurrently, and later
+   * changes fire watches.
    */
   void start() {
     FirstLook look = new FirstLook();
@@ -166,12 +171,13 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
       return;
     }
     started = true;
-    // The answers come when what follows has been told, which takes its time with many topics.
+    // Issue these reads first, so that they overlap with the notifications below, which are slow
+    // with many topics.
     watches.refreshTopics();
     adminWatches.start();
     ControllerOutput output = controller.start(look.brokers, look.topics, look.deletions);
     log.info(
-        "controller ready epoch={} brokers={} topics={}",
+        "Controller is ready epoch={} brokers={} topics={}",
         controller.epoch(),
         look.brokers.keySet(),
         look.topics.size());
@@ -195,14 +201,14 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
             });
   }
 
-  /** Nothing that is still under way counts any more. */
+  /** Stops the controller. The results of operations in flight are ignored. */
   void end() {
     ended = true;
     peers.close();
     waiters.end();
   }
 
-  /** Whether the cluster is led by this controller now: it has been read, and nobody else is. */
+  /** Returns whether this controller has loaded the cluster state and has not resigned. */
   boolean isActive() {
     return started && !ended;
   }
@@ -215,27 +221,27 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     return waiters;
   }
 
-  /** A topic's settings have changed. */
   void onTopicConfig(String topic) {
     if (isActive()) {
       perform(controller.onTopicConfig(topic));
     }
   }
 
-  /** Settings of brokers have changed, which topics without their own go by. */
+  /** Handles a change of the broker configs that topics inherit. */
   void onClusterConfig() {
     if (isActive()) {
       perform(controller.onClusterConfig());
     }
   }
 
-  /** A watch fired. */
+  /** Handles a watch event. */
   void onEvent(EventType type, String path) {
     if (isActive()) {
       watches.onEvent(type, path);
       adminWatches.onEvent(path);
     } else if (!ended) {
-      early.add(new Fired(type, path)); // what it tells of may have been read before it happened
+      // The initial load may have read this znode before the change.
+      early.add(new Fired(type, path));
     }
   }
 
@@ -247,7 +253,10 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     written.putAll(versions);
   }
 
-  /** What has been written since the last time, at once: each time costs a look at whole topics. */
+  /**
+   * Passes the written states to the state machine in one batch, because each call rebuilds the
+   * images of whole topics.
+   */
   private void takeWritten() {
     Map<TopicPartition, Integer> versions = written;
     written = new LinkedHashMap<>();
@@ -281,8 +290,8 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   @Override
   public void onTopicTooLong(String topic) {
     log.error(
-        "assignment not written, longer than ZooKeeper takes (jute.maxbuffer): move fewer"
-            + " partitions at a time topic={}",
+        "Cannot write the topic's assignment because it exceeds the maximum znode size"
+            + " (jute.maxbuffer). Reassign fewer partitions at a time topic={}",
         topic);
     perform(controller.onTopicTooLong(topic));
     var unused =
@@ -290,21 +299,21 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
             TOO_LONG_PAUSE_MS,
             () -> {
               if (!ended) {
-                watches.refreshTopic(topic); // what is still to be written is tried again
+                watches.refreshTopic(topic); // Retries the changes that are still pending.
               }
             });
   }
 
   @Override
   public void onTopicDeleted(String topic) {
-    log.info("topic deleted topic={}", topic);
+    log.info("Deleted topic={}", topic);
     watches.forgetConfig(topic);
     perform(controller.onTopicDeleted(topic));
-    watches.refreshTopics(); // it may have been created again meanwhile
+    watches.refreshTopics(); // The topic may have been recreated in the meantime.
     watches.refreshDeletions();
   }
 
-  /** Carry out what the controller wants. */
+  /** Executes an output of the state machine. */
   void perform(ControllerOutput output) {
     if (ended) {
       return;
@@ -324,14 +333,14 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
         .forEach(
             (topic, brokers) ->
                 log.warn(
-                    "topic deletion ends when all its brokers are back topic={} missing={}",
+                    "Topic deletion is waiting for offline brokers topic={} offlineBrokers={}",
                     topic,
                     brokers));
     if (!output.passedOver().isEmpty()) {
       output.passedOver().forEach(partition -> counts.onLossPrevented());
       log.warn(
-          "replicas passed over, they may have lost records when their machine went down: others"
-              + " lead, and are waited for; should those never come back, run"
+          "Not electing replicas that may have lost records in an unclean shutdown; other replicas"
+              + " are elected or awaited instead. If those never return, run"
               + " kafka-leader-election.sh --election-type unclean count={} partitions={}",
           output.passedOver().size(),
           output.passedOver().stream().limit(MOST_NAMED).toList());
@@ -339,8 +348,8 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     if (!output.keptOut().isEmpty()) {
       output.keptOut().forEach(partition -> counts.onLossPrevented());
       log.info(
-          "replicas kept out of the ISR, their brokers have started again since they had caught up:"
-              + " they join when they have again count={} partitions={}",
+          "Rejected ISR expansion for replicas whose brokers restarted after catching up; they"
+              + " rejoin once they catch up again count={} partitions={}",
           output.keptOut().size(),
           output.keptOut().stream().limit(MOST_NAMED).toList());
     }
@@ -365,7 +374,7 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
       ErrorCode error = errors.getOrDefault(stop.topicPartition(), ErrorCode.NONE);
       if (error != ErrorCode.NONE) {
         log.error(
-            "replica not stopped broker={} partition={} delete={} error={}",
+            "StopReplica failed broker={} partition={} delete={} error={}",
             replica,
             stop.topicPartition(),
             stop.delete(),
@@ -386,15 +395,16 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
       TopicPartition partition = decision.topicPartition();
       ErrorCode error = errors.getOrDefault(partition, ErrorCode.NONE);
       failed.put(partition, error == ErrorCode.KAFKA_STORAGE_ERROR);
-      // The same decision again, after a re-election, is nothing to tell of.
+      // STALE_CONTROLLER_EPOCH only means that a state was resent after a failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
-        // Without a leader it has none: one with a new disk waits until it can follow.
+        // Only a warning without a leader: a replica with an empty disk waits until it can follow
+        // one.
         refusals.log(
             log,
             decision.state().leader() < 0 ? Level.WARN : Level.ERROR,
-            "replica refused its role",
+            "LeaderAndIsr failed on a replica",
             partition,
-            "broker={} leader={} leaderEpoch={} error={}; that broker's log has the cause",
+            "broker={} leader={} leaderEpoch={} error={}; see that broker's log for the cause",
             replica,
             decision.state().leader(),
             decision.state().leaderEpoch(),
@@ -407,15 +417,18 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   @Override
   public void onPulse(int broker, boolean gone) {
     if (gone) {
-      log.warn("broker has ended, others lead in its place broker={}", broker);
+      log.warn(
+          "Broker process is down, moving its leadership before its ZooKeeper session expires"
+              + " broker={}",
+          broker);
       perform(controller.onLeaving(broker));
     } else {
-      log.info("broker has not ended after all broker={}", broker);
+      log.info("Broker that was considered down is reachable again broker={}", broker);
       perform(controller.onStaying(broker));
     }
   }
 
-  /** Give partitions back to their preferred leaders now and then. */
+  /** Schedules the periodic preferred leader election ({@code auto.leader.rebalance.enable}). */
   private void balanceIn(long delayMs) {
     if (!settings.config().controller().autoRebalance()) {
       return;
@@ -432,7 +445,9 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
                       .elections()
                       .unbalanced(settings.config().controller().imbalancePercentage());
               if (!unbalanced.isEmpty()) {
-                log.info("preferred leaders take over partitions={}", unbalanced.size());
+                log.info(
+                    "Starting automatic preferred leader election partitions={}",
+                    unbalanced.size());
                 perform(controller.onElection(ElectionType.PREFERRED, unbalanced));
               }
               balanceIn(settings.config().controller().imbalanceCheckMs());

@@ -29,15 +29,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaders here ask the controller for other ISRs (KIP-497): directly when this broker is it, and
- * otherwise with one AlterPartition at a time, which brings all that has come up since the last.
- * Owned by the controller lane.
+ * Submits the ISR changes of local leaders to the controller (KIP-497). A local controller is
+ * called directly. Otherwise one AlterPartition request is in flight at a time and carries all
+ * changes queued since the last. Owned by the controller lane.
  */
 final class ControllerIsrRequests implements IsrRequests {
-  /** From here on leaders ask the controller, and write no ISR themselves. */
+  /**
+   * The inter-broker protocol version from which leaders use AlterPartition instead of writing to
+   * ZooKeeper.
+   */
   static final String SINCE = "2.7-IV2";
 
-  /** How long a leader waits before it asks again for what was lost. */
+  /** The backoff before a change without a usable response is reported as lost. */
   private static final int RETRY_MS = 100;
 
   private static final int FIRST_WITH_TOPIC_IDS = 2;
@@ -70,7 +73,7 @@ final class ControllerIsrRequests implements IsrRequests {
             older.whenDone.accept(new IsrAnswer.Lost());
           }
           if (!sending) {
-            // Behind what else is queued, so that one request brings all of it.
+            // Send after the tasks already queued, so that one request carries their changes too.
             sending = true;
             lane.execute(
                 () -> {
@@ -87,14 +90,15 @@ final class ControllerIsrRequests implements IsrRequests {
       return;
     }
     Map<IsrAsk, Consumer<IsrAnswer>> asks = new LinkedHashMap<>();
-    waiting.forEach((partition, ask) -> asks.put(ask(partition, ask.change), ask.whenDone));
+    waiting.forEach(
+        (partition, ask) -> asks.put(toIsrChangeRequest(partition, ask.change), ask.whenDone));
     waiting.clear();
     desk.changeIsrs(
         List.copyOf(asks.keySet()),
         (ask, verdict) -> requireNonNull(asks.get(ask)).accept(answer(verdict)));
   }
 
-  private IsrAsk ask(TopicPartition topicPartition, IsrChange change) {
+  private IsrAsk toIsrChangeRequest(TopicPartition topicPartition, IsrChange change) {
     return new IsrAsk(
         topicPartition,
         member.brokerId(),
@@ -119,7 +123,10 @@ final class ControllerIsrRequests implements IsrRequests {
     return refused(verdict.error());
   }
 
-  /** Errors that say nothing of the state are no answer. */
+  /**
+   * Maps an error code to a result. Errors that say nothing about the partition state count as lost
+   * responses.
+   */
   private static IsrAnswer refused(ErrorCode error) {
     return error == ErrorCode.NOT_CONTROLLER
             || error == ErrorCode.STALE_BROKER_EPOCH
@@ -128,7 +135,7 @@ final class ControllerIsrRequests implements IsrRequests {
         : new IsrAnswer.Refused(error);
   }
 
-  /** Send what waits, unless something is under way. */
+  /** Sends the queued changes unless a request is in flight. */
   private void send() {
     if (busy || waiting.isEmpty()) {
       return;
@@ -144,7 +151,10 @@ final class ControllerIsrRequests implements IsrRequests {
     }
   }
 
-  /** This request alone is negotiated: what the controller knows is not the cluster's version. */
+  /**
+   * Negotiates the AlterPartition version with ApiVersions, because the controller's support does
+   * not follow from the inter-broker protocol version.
+   */
   private void learnVersion(BrokerLink link) {
     KnownVersions.ask(
         link,
@@ -228,7 +238,7 @@ final class ControllerIsrRequests implements IsrRequests {
 
   private static Map<TopicPartition, IsrAnswer> answers(
       Map<TopicPartition, Ask> asks, AlterPartition.Response response) {
-    // Since version 2 topics are named by their ids alone.
+    // Since version 2, topics are identified only by ID.
     Map<Uuid, String> names = new HashMap<>();
     asks.forEach((partition, ask) -> names.put(ask.topicId, partition.topic()));
     Map<TopicPartition, IsrAnswer> answers = new LinkedHashMap<>();
@@ -259,7 +269,8 @@ final class ControllerIsrRequests implements IsrRequests {
   }
 
   /**
-   * What was lost is told of after a while, so that nobody asks a broken controller all the time.
+   * Finishes a request and sends the next. Lost changes are reported after a backoff, so that a
+   * failing controller is not flooded with retries.
    */
   private void rest(Map<TopicPartition, Ask> lost) {
     if (lost.isEmpty()) {

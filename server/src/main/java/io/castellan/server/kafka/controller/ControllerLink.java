@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the controller, whichever other broker it is, and whether it is still there. Owned by
- * the controller lane.
+ * The connection to the controller on another broker, with a probe that detects when its process is
+ * down. Owned by the controller lane.
  */
 final class ControllerLink {
   private final Supplier<ClusterImage> image;
@@ -29,9 +29,11 @@ final class ControllerLink {
   private @Nullable Pulse pulse;
 
   /**
-   * @param image knows who the controller is
-   * @param listeners say by which brokers reach their controller
-   * @param onGone told the id of a controller whose process has ended
+   * Creates the connection holder.
+   *
+   * @param image supplies the current controller
+   * @param listeners names the listener that is used to reach the controller
+   * @param onControllerDown receives the ID of a controller whose process is down
    */
   ControllerLink(
       Supplier<ClusterImage> image,
@@ -48,19 +50,22 @@ final class ControllerLink {
     this.onGone = onGone;
   }
 
-  /** The controller; null when none is known, or none that can be reached. */
+  /** Returns the controller, or null if it is unknown or has no usable endpoint. */
   @Nullable BrokerImage controller() {
     ClusterImage now = image.get();
     BrokerImage broker = now.broker(now.controllerId());
     return broker == null || endpoint(broker) == null ? null : broker;
   }
 
-  /** One that has no listener for this alone, yet, is reached as all brokers are. */
+  /** Returns the control plane endpoint, falling back to the inter-broker endpoint. */
   private @Nullable BrokerEndpoint endpoint(BrokerImage broker) {
     return broker.endpoint(listeners.control(), listeners.interBroker());
   }
 
-  /** A link to it; null likewise. The same one for as long as the controller is the same. */
+  /**
+   * Returns a client for the controller, or null if there is none. The client is reused until the
+   * controller changes.
+   */
   @Nullable BrokerLink link() {
     BrokerImage now = controller();
     if (now == null || !now.equals(controller)) {
@@ -88,12 +93,12 @@ final class ControllerLink {
 
           @Override
           public void onBack() {
-            // It has been deposed, or could not be; ZooKeeper tells who is the controller now.
+            // Nothing to do: ZooKeeper determines who the controller is now.
           }
         });
   }
 
-  /** Who is the controller may have changed. */
+  /** Connects to the current controller if it is remote, and disconnects otherwise. */
   void onImage(boolean isOther) {
     if (isOther) {
       link();

@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the controller hand out blocks of producer ids, as brokers do since 3.0. May be called from
- * any thread.
+ * Obtains producer ID blocks from the controller with AllocateProducerIds, as Apache Kafka does
+ * since 3.0. Thread-safe.
  *
- * <p>A controller that does not know the request, or is not there at the moment, holds up no new
- * producer: then the block is taken from ZooKeeper, as before 3.0. The controller takes it from the
- * same znode, so that nobody gets it twice; if its answer was merely late, a thousand ids are lost.
+ * <p>If the controller is unavailable or does not support the request, the block is taken directly
+ * from ZooKeeper, so new producers are not delayed. The controller uses the same znode, so no block
+ * is issued twice. A late response only wastes one block of 1,000 IDs.
  */
 final class ControllerProducerIds implements ProducerIdBlocks {
-  /** From here on controllers hand them out. */
+  /** The inter-broker protocol version from which the controller allocates producer IDs. */
   static final String SINCE = "3.0-IV0";
 
   private static final Logger log = LoggerFactory.getLogger(ControllerProducerIds.class);
@@ -37,11 +37,13 @@ final class ControllerProducerIds implements ProducerIdBlocks {
   private final Lane lane;
 
   /**
-   * @param identity this broker, as it introduces itself
-   * @param controller the way to the controller; null while there is none, or when it is this
-   *     broker
-   * @param znode takes blocks from ZooKeeper
-   * @param lane where both suppliers are asked
+   * Creates the allocator.
+   *
+   * @param requestFactory creates a request with this broker's ID and epoch
+   * @param controller supplies the controller client, or null if there is no controller or it is
+   *     this broker
+   * @param zkAllocator allocates blocks directly from ZooKeeper
+   * @param lane the lane on which both suppliers are called
    */
   ControllerProducerIds(
       Supplier<AllocateProducerIds.Request> identity,
@@ -67,7 +69,7 @@ final class ControllerProducerIds implements ProducerIdBlocks {
         });
   }
 
-  /** One block that is asked for. Owned by the lane. */
+  /** One pending block allocation. Owned by the lane. */
   private final class Ask implements Reply<AllocateProducerIds.Response> {
     private final BrokerLink link;
     private final Consumer<@Nullable ProducerIdBlock> callback;
@@ -77,7 +79,7 @@ final class ControllerProducerIds implements ProducerIdBlocks {
     Ask(BrokerLink link, Consumer<@Nullable ProducerIdBlock> callback) {
       this.link = link;
       this.callback = callback;
-      this.limit = lane.schedule(LIMIT_MS, () -> takeFromZnode("no answer"));
+      this.limit = lane.schedule(LIMIT_MS, () -> takeFromZnode("request timed out"));
     }
 
     void begin() {
@@ -87,7 +89,7 @@ final class ControllerProducerIds implements ProducerIdBlocks {
             if (known.newest().containsKey(ApiKey.ALLOCATE_PRODUCER_IDS)) {
               lane.execute(this::ask);
             } else {
-              onFailure("not known there");
+              onFailure("the controller does not support AllocateProducerIds");
             }
           },
           this::onFailure);
@@ -127,12 +129,14 @@ final class ControllerProducerIds implements ProducerIdBlocks {
 
     private void takeFromZnode(String reason) {
       if (end()) {
-        log.debug("producer ids not had of the controller reason={}", reason);
+        log.debug(
+            "Failed to get producer IDs from the controller, allocating from ZooKeeper reason={}",
+            reason);
         znode.reserve(callback);
       }
     }
 
-    /** Whether the outcome is not known yet; from now on it is. */
+    /** Marks the allocation as complete and returns true if it was not already. */
     private boolean end() {
       boolean first = !done;
       done = true;

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This broker's terms as the controller: one begins with each election that it wins. Owned by the
- * controller lane, but for {@link #lastEpoch}.
+ * Starts a controller each time this broker wins the election and stops it on resignation. Owned by
+ * the controller lane, except for {@link #lastEpoch()}.
  */
 final class ControllerTerms implements Election.Listener {
   private static final Logger log = LoggerFactory.getLogger(ControllerTerms.class);
@@ -42,7 +42,10 @@ final class ControllerTerms implements Election.Listener {
   private boolean closed;
 
   /**
-   * @param image for what is known, and {@code publish} for what everyone here is to know
+   * Creates the lifecycle.
+   *
+   * @param image supplies the current cluster image
+   * @param publish makes a metadata change visible on this broker
    * @param onFenced runs when a write shows that another controller has been elected
    */
   ControllerTerms(
@@ -72,17 +75,17 @@ final class ControllerTerms implements Election.Listener {
     this.onFenced = onFenced;
   }
 
-  /** The controller of the term that runs; null when none does. */
+  /** Returns the driver of the running controller, or null. */
   @Nullable ControllerDriver driver() {
     return driver;
   }
 
-  /** The epoch of the newest term; 0 when there was none. */
+  /** Returns the last controller epoch that this broker won, or 0. */
   int lastEpoch() {
     return lastEpoch;
   }
 
-  /** No term begins any more. */
+  /** Stops the controller and ignores later elections. */
   void close() {
     closed = true;
     onResigned();
@@ -125,8 +128,8 @@ final class ControllerTerms implements Election.Listener {
   }
 
   /**
-   * The writes of a term. Some may be under way still when it has ended and this broker has been
-   * elected again: that they are fenced says nothing about the newer term.
+   * Returns the writer for one controller epoch. A write from an earlier epoch may be fenced after
+   * this broker was re-elected, which must not make the new controller resign.
    */
   FencedWrites writes(int epoch, int epochVersion) {
     return new FencedWrites(
@@ -139,7 +142,10 @@ final class ControllerTerms implements Election.Listener {
         });
   }
 
-  /** Where the topic does not say, the controller's own settings count, as in stock. */
+  /**
+   * Returns whether a topic allows unclean election. As in Apache Kafka, the controller's own
+   * broker config is the default.
+   */
   private boolean isUncleanAllowed(String topic) {
     ClusterImage now = image.get();
     String setting = now.topicConfig(topic).get(UNCLEAN_ELECTION);
@@ -154,7 +160,6 @@ final class ControllerTerms implements Election.Listener {
         : Boolean.parseBoolean(setting.strip());
   }
 
-  /** Settings of brokers have changed. */
   void onClusterConfig() {
     if (driver != null) {
       driver.onClusterConfig();
@@ -171,7 +176,7 @@ final class ControllerTerms implements Election.Listener {
 
   @Override
   public void onOther(int otherBrokerId) {
-    log.info("controller is broker {}", otherBrokerId);
+    log.info("Active controller is broker {}", otherBrokerId);
     ClusterDelta delta = new ClusterDelta();
     delta.setController(otherBrokerId);
     publish.accept(delta);

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads again what a watch says has changed of brokers and topics, and tells the controller. Owned
- * by the controller lane.
+ * Rereads brokers and topics when their watches fire and passes the changes to the controller.
+ * Owned by the controller lane.
  */
 final class ControllerWatches {
   private static final Logger log = LoggerFactory.getLogger(ControllerWatches.class);
@@ -35,9 +35,11 @@ final class ControllerWatches {
   private final Set<String> topicsBeingRead = new HashSet<>();
 
   /**
-   * @param visibleTopics the topics that clients see now, by name
-   * @param publishConfigs makes settings visible at once, ahead of what is being announced
-   * @param perform carries out what the controller wants
+   * Creates the watcher.
+   *
+   * @param visibleTopics the topics currently visible to clients, by name
+   * @param publishConfigs publishes configs immediately, ahead of pending metadata changes
+   * @param outputHandler executes the controller's output
    */
   ControllerWatches(
       Controller controller,
@@ -52,7 +54,7 @@ final class ControllerWatches {
     this.perform = perform;
   }
 
-  /** A watch fired. */
+  /** Handles a watch event. */
   void onEvent(EventType type, String path) {
     if (path.startsWith(BrokerZnode.PARENT)) {
       refreshBrokers();
@@ -68,7 +70,7 @@ final class ControllerWatches {
   private void refreshBrokers() {
     reader.brokers(
         brokers -> {
-          log.info("brokers are now {}", brokers.keySet());
+          log.info("Live brokers are now {}", brokers.keySet());
           perform.accept(controller.onBrokers(brokers));
         });
   }
@@ -78,9 +80,9 @@ final class ControllerWatches {
   }
 
   /**
-   * The same.
+   * Rereads the topic list.
    *
-   * @param done runs when those that are new have been seen to
+   * @param done runs once the new topics have been processed
    */
   private void refreshTopics(Runnable done) {
     reader.names(
@@ -102,8 +104,8 @@ final class ControllerWatches {
   }
 
   /**
-   * Forget topics that clients see and nobody has told this controller of: they went while there
-   * was none, or could not be read.
+   * Removes topics that are visible to clients but exist neither in ZooKeeper nor in this
+   * controller, such as those deleted while there was no controller.
    */
   private void forgetUnknown(Set<String> names, ControllerOutput output) {
     for (TopicImage visible : visibleTopics.get().values()) {
@@ -123,9 +125,9 @@ final class ControllerWatches {
         found -> reader.newTopics(added, found),
         topics -> {
           topicsBeingRead.removeAll(added);
-          log.info("new topics {}", added);
+          log.info("Discovered new topics {}", added);
           perform.accept(controller.onNewTopics(topics));
-          // A wish that came before its topic was known has been left alone until now.
+          // Deletion requests for these topics were deferred while they were being read.
           refreshDeletions();
           done.run();
         });
@@ -151,14 +153,17 @@ final class ControllerWatches {
         });
   }
 
-  /** A topic is gone, and its settings with it. */
+  /** Removes the config of a deleted topic from the image. */
   void forgetConfig(String topic) {
     ClusterDelta config = new ClusterDelta();
     config.putTopicConfig(topic, Map.of());
     publishConfigs.accept(config);
   }
 
-  /** Most likely the whole topic was removed; if it was not, the state alone was. */
+  /**
+   * Handles a missing state znode. Most likely the whole topic was removed; otherwise the state is
+   * recreated.
+   */
   void onStateMissing(TopicPartition topicPartition) {
     reader.topic(
         topicPartition.topic(),
@@ -171,14 +176,14 @@ final class ControllerWatches {
         });
   }
 
-  /** Read all topics that there are. */
+  /** Reads the given topics for the initial load. */
   void readAll(Set<String> names, Consumer<List<TopicSnapshot>> done) {
     read(names, found -> reader.topics(names, visibleTopics.get(), found), done);
   }
 
   /**
-   * Read topics with their settings: whoever is told of a topic knows those. They are published as
-   * soon as they are read, lest they take the place of newer ones.
+   * Reads topics together with their configs, so that a config is known before its topic is.
+   * Configs are published as soon as they are read, so that they cannot overwrite newer ones.
    */
   private void read(
       Set<String> names,

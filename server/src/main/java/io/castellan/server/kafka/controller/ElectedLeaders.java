@@ -13,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the leaders that a controller elects once they stand in ZooKeeper, and tells of those that
- * were out of sync: that is when records are lost. Owned by the controller lane.
+ * Records metrics for leader elections once they are stored in ZooKeeper, and logs unclean
+ * elections, which can lose records. Owned by the controller lane.
  */
 final class ElectedLeaders {
   private static final Logger log = LoggerFactory.getLogger(ElectedLeaders.class);
 
-  /** How many partitions a line names. */
+  /** The maximum number of partitions listed in one log line. */
   private static final int MOST_NAMED = 10;
 
   private final ReplicationCounts counts;
@@ -31,14 +31,14 @@ final class ElectedLeaders {
     this.counts = counts;
   }
 
-  /** The controller has decided, and what it has decided is about to be written. */
+  /** Starts tracking leader changes that are about to be written. */
   void onDecided(List<NewLeader> leaders, long nowNanos) {
     for (NewLeader leader : leaders) {
       wanted.put(leader.topicPartition(), new Wanted(leader.leader(), leader.unclean(), nowNanos));
     }
   }
 
-  /** These states stand in ZooKeeper. */
+  /** Completes the elections of partitions whose states were written. */
   void onWritten(Collection<TopicPartition> partitions, long nowNanos) {
     if (wanted.isEmpty()) {
       return;
@@ -56,14 +56,16 @@ final class ElectedLeaders {
     }
     if (!unclean.isEmpty()) {
       log.warn(
-          "leaders elected that were out of sync, records may be lost count={} partitions={}",
+          "Elected unclean leaders from outside the ISR, records may be lost count={}"
+              + " partitions={}",
           unclean.size(),
           unclean.stream().limit(MOST_NAMED).toList());
     }
   }
 
   /**
-   * A state could not be written, as another one stands there: ours, if only the answer was lost.
+   * Handles a version conflict. The election counts if the stored leader matches, which happens
+   * when only the write's response was lost.
    */
   void onFound(TopicPartition partition, int leader, long nowNanos) {
     Wanted elected = wanted.get(partition);

@@ -14,29 +14,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is the controller: this broker when it can, else whoever {@code /controller} names. Owned by
- * the controller lane.
+ * Elects the controller through the {@code /controller} znode. Owned by the controller lane.
  *
- * <p>The winner creates {@code /controller} and raises {@code /controller_epoch} in one multi, so
- * that an epoch belongs to one controller, and fences all those before it by the epoch's version.
+ * <p>The winner creates {@code /controller} and increments {@code /controller_epoch} in one multi.
+ * Each epoch therefore belongs to one controller, and the epoch znode's version fences all earlier
+ * ones.
  */
 final class Election {
   private static final Logger log = LoggerFactory.getLogger(Election.class);
 
-  /** Told of the outcome, each time it changes. */
+  /** Receives changes of the election result. */
   interface Listener {
     /**
-     * This broker is the controller.
+     * Called when this broker becomes the controller.
      *
-     * @param epoch its epoch
-     * @param epochVersion data version of the epoch's znode, which fences
+     * @param epochVersion the data version of the epoch znode, which is used for fencing
      */
     void onElected(int epoch, int epochVersion);
 
-    /** This broker is the controller no more. */
+    /** Called when this broker is no longer the controller. */
     void onResigned();
 
-    /** Another broker is the controller; -1 when none is. */
+    /** Called when another broker is the controller. */
     void onOther(int brokerId);
   }
 
@@ -48,16 +47,18 @@ final class Election {
   private boolean elected;
   private boolean retired;
 
-  /** The epoch that this broker last stood for. */
+  /** The epoch that this broker last ran for. */
   private int candidateEpoch = -1;
 
-  /** Another broker that is the controller, and its session. */
+  /** The ID and session of the controller if it is another broker. */
   private int othersId = -1;
 
   private long othersSession;
 
   /**
-   * @param newestEpoch the highest controller epoch that this broker has heard of
+   * Creates the elector.
+   *
+   * @param highestSeenEpoch supplies the highest controller epoch that this broker has seen
    */
   Election(
       Znodes znodes,
@@ -72,12 +73,12 @@ final class Election {
     this.listener = listener;
   }
 
-  /** Whether an event is about who is the controller: then {@link #look}. */
+  /** Returns whether a watch event on this path requires a call to {@link #look}. */
   static boolean isConcernedBy(String path) {
     return path.equals(ControllerZnode.PATH) || path.equals(ControllerEpochZnode.PATH);
   }
 
-  /** Look at {@code /controller} and stand for election if nobody is; also after each event. */
+  /** Reads and watches {@code /controller}, and runs for controller if it does not exist. */
   void look() {
     znodes.exists(
         ControllerZnode.PATH,
@@ -86,7 +87,7 @@ final class Election {
           if (result.isOk()) {
             readController();
           } else if (result.error() == KeeperError.NO_NODE) {
-            resign("/controller is gone");
+            resign("/controller was deleted");
             if (!retired) {
               stand();
             }
@@ -94,38 +95,41 @@ final class Election {
         });
   }
 
-  /** This broker is about to stop: it makes room for another controller, and stands no more. */
+  /** Gives up the controller role before shutdown and stops running for it. */
   void retire() {
     retired = true;
     if (elected) {
-      vacate(znodes.sessionId(), "broker " + brokerId + " is about to stop");
+      vacate(znodes.sessionId(), "broker " + brokerId + " is shutting down");
     }
   }
 
-  /** The session is gone, and {@code /controller} with it. */
+  /** Resigns because the session expired, which deleted {@code /controller}. */
   void onExpired() {
-    resign("the session expired");
+    resign("the ZooKeeper session expired");
   }
 
-  /** A fenced write has failed: another controller was elected. */
+  /** Resigns because a fenced write showed that another controller was elected. */
   void onFenced() {
     resign("another controller was elected");
     look();
   }
 
   /**
-   * The process of another controller has ended, and its session has not: make room for the next.
-   * Not if there is one already: the epoch, which every election raises, is checked with it.
+   * Deletes the znode of a controller whose process is down but whose session has not expired. The
+   * deletion checks the epoch version, so it cannot remove a newly elected controller.
    */
   void depose(int controllerId) {
     if (controllerId != othersId) {
       return;
     }
-    // By the time of the answers there may be a healthy one.
-    vacate(othersSession, "broker " + controllerId + " has ended");
+    // Pass the session, because a healthy controller may be elected before the reads return.
+    vacate(othersSession, "broker " + controllerId + " is down");
   }
 
-  /** Remove {@code /controller} if it is a session's still; whoever sees it go stands for it. */
+  /**
+   * Deletes {@code /controller} if it still belongs to the given session, which triggers a new
+   * election.
+   */
   private void vacate(long session, String why) {
     znodes.read(
         ControllerEpochZnode.PATH,
@@ -137,7 +141,8 @@ final class Election {
                 false,
                 found -> {
                   if (found.isOk() && found.get().stat().ephemeralOwner() == session) {
-                    log.warn("controller removed, so that another is elected reason={}", why);
+                    log.warn(
+                        "Deleting /controller to trigger a new controller election reason={}", why);
                     remove(session, epoch.get().stat().version(), why);
                   }
                 });
@@ -153,9 +158,9 @@ final class Election {
             new ZkWrite.CheckVersion(ControllerEpochZnode.PATH, epochVersion),
             new ZkWrite.DeleteNode(ControllerZnode.PATH, -1)),
         removed -> {
-          log.debug("controller removed outcome={}", removed.error());
+          log.debug("Deletion of /controller finished result={}", removed.error());
           if (removed.error() == KeeperError.BAD_VERSION) {
-            vacate(session, why); // the epoch was raised in between, perhaps by hand
+            vacate(session, why); // The epoch changed in between, possibly manually.
           }
         });
   }
@@ -178,7 +183,7 @@ final class Election {
     try {
       controller = ControllerZnode.read(node.data());
     } catch (ZnodeFormatException damaged) {
-      // Nobody can tell who it is, so that brokers ask nobody for anything.
+      // No broker can identify the controller, so force a new election.
       vacate(node.stat().ephemeralOwner(), String.valueOf(damaged.getMessage()));
       return;
     }
@@ -188,7 +193,7 @@ final class Election {
       resign("broker " + controller.brokerId() + " holds /controller");
       listener.onOther(controller.brokerId());
     } else if (!elected) {
-      // Ours, but nobody told us: the answer to our multi was lost.
+      // This broker owns the znode, but the response to its multi was lost.
       znodes.read(
           ControllerEpochZnode.PATH,
           false,
@@ -196,16 +201,19 @@ final class Election {
             if (elected || (!result.isOk() && result.error() != KeeperError.NO_NODE)) {
               return;
             }
-            Integer epoch = // null where somebody has removed it, and with it what fences
+            Integer epoch = // Null if the epoch znode, which does the fencing, was deleted.
                 ClusterReader.understood(
                     result, epochNode -> ControllerEpochZnode.read(epochNode.data()));
             if (epoch != null && epoch == candidateEpoch) {
               win(epoch, result.get().stat().version());
             } else {
-              // It may be the epoch of one who was elected since.
+              // The epoch may belong to a controller elected since.
               vacate(
                   znodes.sessionId(),
-                  "/controller_epoch: " + epoch + " (expected: " + candidateEpoch + ", as won)");
+                  "/controller_epoch is "
+                      + epoch
+                      + " but this broker was elected with epoch "
+                      + candidateEpoch);
             }
           });
     }
@@ -225,8 +233,9 @@ final class Election {
   }
 
   /**
-   * Nobody has been elected here yet; or somebody has removed the node, as some advice for stuck
-   * clusters has it. To count from 0 again would have every broker refuse what controllers say.
+   * Creates a missing epoch znode, either in a new cluster or after an operator deleted it. It
+   * starts at the highest known epoch, because brokers would reject a controller that restarted
+   * from 0.
    */
   private void makeEpoch(Runnable then) {
     new ClusterReader(znodes)
@@ -235,7 +244,7 @@ final class Election {
               int epoch = Math.max(inStates, newestEpoch.getAsInt());
               if (epoch > ControllerEpochZnode.INITIAL) {
                 log.warn(
-                    "{}: missing; made anew with the newest epoch that is known epoch={}",
+                    "{} is missing, recreating it with the highest known epoch={}",
                     ControllerEpochZnode.PATH,
                     epoch);
               }
@@ -256,9 +265,10 @@ final class Election {
     try {
       epoch = ControllerEpochZnode.read(epochNode.data());
     } catch (ZnodeFormatException damaged) {
-      // One that is too low would have brokers refuse what its controller says.
+      // Do not guess: brokers would reject a controller whose epoch is too low.
       log.error(
-          "{}: no controller until it holds the highest controller_epoch of the partitions' states",
+          "Cannot elect a controller ({}). Set the znode to the highest controller_epoch found in"
+              + " the partition states",
           damaged.getMessage());
       standWhenEpochIsMended(epochNode.stat().version());
       return;
@@ -269,7 +279,7 @@ final class Election {
   private void standWhenEpochIsMended(int damagedVersion) {
     znodes.exists(
         ControllerEpochZnode.PATH,
-        true, // which ends in look()
+        true, // The watch event leads to checkController().
         now -> {
           if (now.error() == KeeperError.NO_NODE
               || (now.isOk() && now.get().stat().version() != damagedVersion)) {
@@ -293,7 +303,7 @@ final class Election {
           if (result.isOk()) {
             win(epoch, epochVersion + 1);
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
-            look(); // somebody was faster, or the answer to our own was lost
+            look(); // Another broker won, or the response to this multi was lost.
           }
         });
   }
@@ -301,7 +311,7 @@ final class Election {
   private void win(int epoch, int epochVersion) {
     if (!elected) {
       elected = true;
-      log.info("controller elected broker={} epoch={}", brokerId, epoch);
+      log.info("Elected as controller broker={} epoch={}", brokerId, epoch);
       listener.onElected(epoch, epochVersion);
     }
   }
@@ -309,7 +319,7 @@ final class Election {
   private void resign(String why) {
     if (elected) {
       elected = false;
-      log.info("controller resigned broker={} reason={}", brokerId, why);
+      log.info("Resigned as controller broker={} reason={}", brokerId, why);
       listener.onResigned();
     }
   }

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the settings of topics, brokers, users, clients, addresses, groups and clients' metrics.
- * May be called from any thread; callbacks run on the controller lane.
+ * Reads and writes the configs of topics, brokers, users, clients, IP addresses, groups and client
+ * metrics in ZooKeeper. Thread-safe; callbacks run on the controller lane.
  *
- * <p>What stands there is read, and replaced only as long as nobody else has written: a user's
- * password and his limits are settings of one entity, and who changes one must not undo the other.
+ * <p>Writes are conditional on the version that was read. A user's credentials and quotas share one
+ * znode, and a change to one must not undo a change to the other.
  *
- * <p>As with stock, an entity whose last setting goes is removed, with its parents where nothing
- * else is left in them; topics and brokers keep theirs, empty.
+ * <p>As in Apache Kafka, an entity whose last config is removed is deleted together with its empty
+ * parents. Topics and brokers keep an empty znode.
  */
 public final class EntityAdmin {
   private static final Logger log = LoggerFactory.getLogger(EntityAdmin.class);
@@ -39,13 +39,13 @@ public final class EntityAdmin {
   }
 
   /**
-   * The settings of an entity at some moment.
+   * An entity's config as read from ZooKeeper.
    *
-   * @param version of their znode; -1 when there was none
+   * @param version the znode's data version, or -1 if it does not exist
    */
   public record Stored(Map<String, String> settings, int version) {}
 
-  /** One replacement: where, by what, and who hears of it. */
+  /** A pending config write and its callbacks. */
   private record Replacement(
       String entityPath, Stored seen, byte[] data, Runnable overtaken, Consumer<ErrorCode> done) {
     String path() {
@@ -58,12 +58,12 @@ public final class EntityAdmin {
   }
 
   /**
-   * Read an entity's settings as they stand in ZooKeeper now.
+   * Reads an entity's current config from ZooKeeper.
    *
    * @param entityPath such as {@code topics/t}, {@code brokers/<default>} or {@code
    *     users/alice/clients/app}
-   * @param done takes {@code NONE} and the settings; or why they could not be read, so that nobody
-   *     writes over what he has not seen
+   * @param done receives {@code NONE} and the config, or an error, in which case the caller must
+   *     not overwrite the config
    */
   public void read(String entityPath, BiConsumer<ErrorCode, Stored> done) {
     String path = ConfigZnode.ROOT + "/" + entityPath;
@@ -87,7 +87,10 @@ public final class EntityAdmin {
                     Map<String, String> settings = ConfigZnode.read(path, read.get().data());
                     stored = new Stored(settings, read.get().stat().version());
                   } catch (ZnodeFormatException e) {
-                    log.error("{}: not altered", e.getMessage());
+                    log.error(
+                        "Cannot alter a config because its znode cannot be parsed. Fix or delete"
+                            + " it: {}",
+                        e.getMessage());
                     done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, nothing);
                     return;
                   }
@@ -96,11 +99,11 @@ public final class EntityAdmin {
   }
 
   /**
-   * Replace an entity's settings, and let every broker know.
+   * Replaces an entity's config and notifies all brokers.
    *
-   * @param seen what is replaced
-   * @param overtaken runs instead of {@code done} when something else stands there by now
-   * @param done takes {@code NONE}, or why they are as they were
+   * @param expected the config that was read before
+   * @param onConflict runs instead of {@code done} if the config has changed since
+   * @param done receives {@code NONE} or the error
    */
   public void replace(
       String entityPath,
@@ -154,7 +157,9 @@ public final class EntityAdmin {
     }
   }
 
-  /** Ours after all, when the answer to the write was lost and it was repeated. */
+  /**
+   * Checks whether a conflict was caused by this same write, retried after its response was lost.
+   */
   private void lookWhoseItIs(Replacement replacement) {
     znodes.read(
         replacement.path(),
@@ -191,7 +196,7 @@ public final class EntityAdmin {
         replacement.seen.version,
         error -> {
           switch (error) {
-            case NOT_EMPTY -> write(replacement); // a user whose clients have settings
+            case NOT_EMPTY -> write(replacement); // The user still has per-client configs.
             case OK, NO_NODE -> removeParents(replacement.path(), () -> tell(replacement));
             case BAD_VERSION -> replacement.overtaken.run();
             default -> replacement.done.accept(Unwritten.error(error));
@@ -199,7 +204,10 @@ public final class EntityAdmin {
         });
   }
 
-  /** Of {@code users/u/clients/c}: the empty list of clients, and the user that has no settings. */
+  /**
+   * For {@code users/u/clients/c}, deletes the {@code clients} znode if it is empty, and then the
+   * user if it has no config.
+   */
   private void removeParents(String path, Runnable done) {
     int list = path.lastIndexOf("/clients/");
     if (!path.startsWith(ConfigZnode.USERS + "/") || list < 0) {

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the settings of clients, of users' clients and of addresses. Owned by the controller lane.
+ * Reads the configs of clients, user-client pairs and IP addresses. Owned by the controller lane.
  */
 final class EntityReader {
   private static final Logger log = LoggerFactory.getLogger(EntityReader.class);
@@ -22,7 +22,7 @@ final class EntityReader {
   private final Znodes znodes;
   private final ClusterReader reader;
 
-  /** Those that have settings, by their path below {@code /config}. */
+  /** The paths under {@code /config} of the entities that have a config. */
   private final Set<String> known = new HashSet<>();
 
   EntityReader(Znodes znodes) {
@@ -30,19 +30,19 @@ final class EntityReader {
     this.reader = new ClusterReader(znodes);
   }
 
-  /** Read one of them again. */
+  /** Rereads one entity's config. */
   void read(String entityPath, Consumer<ClusterDelta> publish) {
     reader.configIfReadable(
         ConfigZnode.ROOT + "/" + entityPath,
         config -> {
-          log.info("config changed entity={} keys={}", entityPath, config.keySet());
+          log.info("Entity config changed entity={} keys={}", entityPath, config.keySet());
           ClusterDelta delta = new ClusterDelta();
           put(delta, entityPath, config);
           publish.accept(delta);
         });
   }
 
-  /** Read all of them; those that are gone lose their settings. */
+  /** Reads all entity configs and clears those of entities that no longer exist. */
   void readAll(ClusterDelta into, Runnable done) {
     Set<String> before = Set.copyOf(known);
     before.forEach(path -> into.putEntityConfig(path, Map.of()));

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Before this broker stops it asks the controller to have others lead what it leads, so that no
- * client has to wait for it to be missed. Owned by the controller lane.
+ * Asks the controller to move leadership away from this broker before it stops, so that clients do
+ * not wait for failure detection. Owned by the controller lane.
  */
 final class Farewell {
   private static final Logger log = LoggerFactory.getLogger(Farewell.class);
@@ -48,9 +48,9 @@ final class Farewell {
   }
 
   /**
-   * Ask for it, if the broker is configured to. From any thread.
+   * Starts a controlled shutdown if it is enabled. May be called from any thread.
    *
-   * @return completes when nothing is led here any more, or when that cannot be had
+   * @return a future that completes when leadership has moved or the retries are exhausted
    */
   static CompletableFuture<Void> say(ClusterMember member, ControllerLink controller, Lane lane) {
     CompletableFuture<Void> done = new CompletableFuture<>();
@@ -65,14 +65,14 @@ final class Farewell {
     return done;
   }
 
-  /** Ask, and ask again. */
+  /** Makes one attempt. */
   private void say() {
     if (member.image().brokers().size() < 2) {
-      done.run(); // nobody is there to lead in our place
+      done.run(); // No other broker can take over.
       return;
     }
-    // Where all of a cluster stop at once, nobody may be left to answer.
-    limit = lane.schedule(Math.max(LEAST_WAIT_MS, backoffMs), () -> tryAgain("no answer"));
+    // If the whole cluster stops at once, there may be no controller left to respond.
+    limit = lane.schedule(Math.max(LEAST_WAIT_MS, backoffMs), () -> tryAgain("request timed out"));
     int mine = attemptsLeft;
     member.askController(
         desk -> {
@@ -93,7 +93,7 @@ final class Farewell {
   private void sayToOther(int mine) {
     BrokerLink link = controller.link();
     if (link == null) {
-      tryAgain("no controller");
+      tryAgain("no controller is available");
       return;
     }
     link.send(
@@ -123,14 +123,14 @@ final class Farewell {
 
   private void onAnswer(int mine, ErrorCode error, int remaining) {
     if (!isOpen(mine)) {
-      return; // too late
+      return; // This attempt has already timed out.
     }
     if (error != ErrorCode.NONE) {
       tryAgain(error.toString());
     } else if (remaining > 0) {
-      tryAgain(remaining + " partitions have no other replica in sync");
+      tryAgain(remaining + " partitions have no other in-sync replica");
     } else {
-      log.info("others lead what this broker led");
+      log.info("Controlled shutdown succeeded");
       end();
     }
   }
@@ -138,10 +138,10 @@ final class Farewell {
   private void tryAgain(String reason) {
     endAttempt();
     if (--attemptsLeft > 0) {
-      log.info("leadership not given away yet reason={}", reason);
+      log.info("Controlled shutdown is incomplete, retrying reason={}", reason);
       var unused = lane.schedule(backoffMs, this::say);
     } else {
-      log.warn("leadership not given away: {}; stopping all the same", reason);
+      log.warn("Controlled shutdown failed ({}), shutting down anyway", reason);
       end();
     }
   }

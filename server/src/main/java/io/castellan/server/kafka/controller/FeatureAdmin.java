@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes which features the cluster uses. May be called from any thread; callbacks run on the
+ * Updates the cluster's finalized features in ZooKeeper. Thread-safe; callbacks run on the
  * controller lane.
  */
 public final class FeatureAdmin {
@@ -25,17 +25,22 @@ public final class FeatureAdmin {
   private final Consumer<ClusterDelta> publish;
   private final Runnable showPublished;
 
-  /** What the brokers that are alive know, one map for each. */
+  /** Receives the feature levels that the live brokers support. */
   public interface Survey {
     /**
-     * @param brokers levels by feature, as each broker registered them, and none for one whose
-     *     registration says nothing that can be understood; null when they cannot be read now
+     * Accepts the result.
+     *
+     * @param brokers the registered levels of each broker, empty for an unparsable registration;
+     *     null if the brokers cannot be listed
      */
     void accept(@Nullable List<Map<String, BrokerZnode.Levels>> brokers);
   }
 
   /**
-   * @param showPublished puts what is published into the image now, and not at the drain's end
+   * Creates the admin.
+   *
+   * @param flushPublished applies published changes to the image immediately instead of when the
+   *     lane is drained
    */
   FeatureAdmin(
       Znodes znodes,
@@ -50,7 +55,7 @@ public final class FeatureAdmin {
     this.showPublished = showPublished;
   }
 
-  /** Ask what every live broker knows. */
+  /** Reads the supported feature levels of all live brokers. */
   public void survey(Survey done) {
     lane.execute(
         () ->
@@ -87,10 +92,10 @@ public final class FeatureAdmin {
   }
 
   /**
-   * Write the features in use, unless they have changed since they were looked at.
+   * Writes the finalized features unless they have changed since they were read.
    *
-   * @param before what was looked at
-   * @param done takes {@code NONE}, {@code INVALID_UPDATE_VERSION} or {@code REQUEST_TIMED_OUT}
+   * @param expected the features that the update is based on
+   * @param done receives {@code NONE}, {@code INVALID_UPDATE_VERSION} or {@code REQUEST_TIMED_OUT}
    */
   public void set(FinalizedFeatures before, Map<String, Integer> levels, Consumer<ErrorCode> done) {
     byte[] data = new FeatureZnode(true, levels).write(format);
@@ -106,7 +111,8 @@ public final class FeatureAdmin {
                     delta.setFeatures(
                         new FinalizedFeatures(written.get().stat().version(), levels));
                     publish.accept(delta);
-                    showPublished.run(); // who is answered may ask for the features at once
+                    // The client may describe the features right after the response.
+                    showPublished.run();
                     done.accept(ErrorCode.NONE);
                   } else {
                     done.accept(

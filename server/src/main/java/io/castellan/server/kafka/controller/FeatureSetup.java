@@ -11,10 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a new controller does with {@code /feature} before anything else (KIP-584): creates it, or
- * brings it to the version that this protocol version writes, keeping the levels that are in use.
- * With a protocol version before 2.7 it says that there are no features: so others who come can
- * tell that the cluster is an old one.
+ * Prepares {@code /feature} when a controller starts (KIP-584). It creates the znode or rewrites it
+ * in the format of the current protocol version, keeping the finalized levels. Below protocol
+ * version 2.7 it marks features as disabled, which lets joining brokers recognize an old cluster.
  */
 final class FeatureSetup {
   private static final Logger log = LoggerFactory.getLogger(FeatureSetup.class);
@@ -35,8 +34,9 @@ final class FeatureSetup {
             try {
               found = FeatureZnode.read(result.get().data());
             } catch (ZnodeFormatException damaged) {
-              log.error("{}: left as it is", damaged.getMessage());
-              done.run(); // topics have leaders without it
+              log.error(
+                  "Cannot parse the feature znode, leaving it unchanged: {}", damaged.getMessage());
+              done.run(); // Leader election does not depend on this znode.
               return;
             }
             byte[] wanted =
@@ -45,7 +45,9 @@ final class FeatureSetup {
             if (Arrays.equals(wanted, result.get().data())) {
               done.run();
             } else {
-              log.info("features rewritten features={}", found.maxLevels());
+              log.info(
+                  "Rewriting the feature znode in the current format features={}",
+                  found.maxLevels());
               znodes.write(
                   FeatureZnode.PATH, wanted, result.get().stat().version(), w -> done.run());
             }

@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows {@code /feature}, as every broker does. Owned by the controller lane. */
+/**
+ * Tracks the finalized features in {@code /feature}. Runs on every broker and is owned by the
+ * controller lane.
+ */
 final class FeatureWatch {
   private static final Logger log = LoggerFactory.getLogger(FeatureWatch.class);
 
@@ -18,8 +21,10 @@ final class FeatureWatch {
   private final Consumer<String> onUnknown;
 
   /**
-   * @param onUnknown takes the line that says which level in use this broker does not know: it
-   *     cannot take part, for it would not understand what others write
+   * Creates the watcher.
+   *
+   * @param onUnsupported receives an error message if a finalized level is not supported; the
+   *     broker must then stop, because it could not read what others write
    */
   FeatureWatch(Znodes znodes, Consumer<ClusterDelta> publish, Consumer<String> onUnknown) {
     this.znodes = znodes;
@@ -27,9 +32,9 @@ final class FeatureWatch {
     this.onUnknown = onUnknown;
   }
 
-  /** Read it, and be told when it changes; also in a new session, which has lost its watches. */
+  /** Reads and watches the znode. Called again in each new session. */
   void look() {
-    znodes.exists( // which leaves a watch whether it is there or not
+    znodes.exists( // exists() sets a watch even if the znode is missing.
         FeatureZnode.PATH,
         true,
         there -> {
@@ -51,7 +56,9 @@ final class FeatureWatch {
           try {
             found = FeatureZnode.read(result.get().data());
           } catch (ZnodeFormatException damaged) {
-            log.error("{}: features stay as they were", damaged.getMessage());
+            log.error(
+                "Cannot parse the feature znode, keeping the previous finalized features: {}",
+                damaged.getMessage());
             return;
           }
           ClusterDelta delta = new ClusterDelta();
@@ -71,7 +78,8 @@ final class FeatureWatch {
     if (level > known) {
       onUnknown.accept(
           String.format(
-              "%s: %s has level %d (expected: at most %d, the last that this release knows)",
+              "%s: the cluster has finalized %s at level %d, but this release supports at most %d."
+                  + " Upgrade this broker",
               FeatureZnode.PATH, feature, level, known));
     }
   }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The writes of one controller, each in a multi that first checks that its epoch is still the last.
- * Owned by the controller lane.
+ * Performs a controller's ZooKeeper writes, each in a multi that first checks that its controller
+ * epoch is still current. Owned by the controller lane.
  */
 final class FencedWrites {
   private final Znodes znodes;
@@ -21,9 +21,10 @@ final class FencedWrites {
   private final Runnable onFenced;
 
   /**
-   * @param epochVersion data version of {@code /controller_epoch} after the election
-   * @param onFenced runs when another controller has been elected since; the write's own callback
-   *     does not run then
+   * Creates the writer for one controller epoch.
+   *
+   * @param epochVersion the data version of {@code /controller_epoch} after the election
+   * @param onFenced runs instead of the write's callback if another controller has been elected
    */
   FencedWrites(Znodes znodes, int epochVersion, Runnable onFenced) {
     this.znodes = znodes;
@@ -32,9 +33,9 @@ final class FencedWrites {
   }
 
   /**
-   * Write.
+   * Executes the writes atomically.
    *
-   * @param done takes the outcome; the results are those of the writes, without the check
+   * @param done receives the results of the writes, without that of the epoch check
    */
   void write(List<ZkWrite> writes, Consumer<ZkResult<List<MultiResult>>> done) {
     List<ZkWrite> fenced = new ArrayList<>(writes.size() + 1);

@@ -38,7 +38,7 @@ class AclTableTest {
   }
 
   @Test
-  void rulesApplyByNameByPrefixAndToAll() {
+  void matchesLiteralPrefixedAndWildcardPatterns() {
     AclTable byName = with(AclTable.EMPTY, topic("a.b"), rule(BOB, "*", Operation.READ, true));
     AclTable byPrefix = with(AclTable.EMPTY, topics("a."), rule(BOB, "*", Operation.READ, true));
     AclTable toAll = with(AclTable.EMPTY, topic("*"), rule("User:*", HERE, Operation.READ, true));
@@ -53,7 +53,7 @@ class AclTableTest {
   }
 
   @Test
-  void oneDenialOutweighsEverything() {
+  void denyOverridesAllow() {
     AclTable table =
         with(
             with(AclTable.EMPTY, topic("a"), rule(BOB, "*", Operation.ALL, true)),
@@ -67,7 +67,7 @@ class AclTableTest {
   }
 
   @Test
-  void whoMayChangeSomethingMaySeeIt() {
+  void readWriteDeleteAndAlterImplyDescribe() {
     for (Operation operation :
         Set.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER)) {
       AclTable table = with(AclTable.EMPTY, topic("a"), rule(BOB, "*", operation, true));
@@ -79,7 +79,7 @@ class AclTableTest {
   }
 
   @Test
-  void findsOutWhetherAnythingAtAllIsAllowed() {
+  void authorizesByResourceType() {
     AclTable table = with(AclTable.EMPTY, topics("a."), rule(BOB, "*", Operation.WRITE, true));
 
     assertTrue(table.allowsAny(BOB, HERE, Operation.WRITE, ResourceType.TOPIC));
@@ -92,7 +92,7 @@ class AclTableTest {
   }
 
   @Test
-  void aListWithoutRulesIsNone() {
+  void dropsPatternWithoutEntries() {
     AclTable table = with(AclTable.EMPTY, topic("a"), rule(BOB, "*", Operation.READ, true));
 
     assertEquals(AclTable.EMPTY.rules(), with(table, topic("a"), Set.of()).rules());

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class ReplicaPlacementTest {
   @Test
-  void goesRoundTheBrokersAndShiftsWithEveryRound() throws Exception {
+  void assignsRoundRobinWithIncreasingShift() throws Exception {
     assertEquals(
         "{0=[0, 1], 1=[1, 2], 2=[2, 0], 3=[0, 2], 4=[1, 0], 5=[2, 1]}",
         ReplicaPlacement.place(brokers("", "", ""), 0, 6, 2, 0, 0).toString());
@@ -23,7 +23,7 @@ final class ReplicaPlacementTest {
   }
 
   @Test
-  void spreadsReplicasOverRacksAndBrokersEvenly() throws Exception {
+  void spreadsReplicasEvenlyAcrossRacksAndBrokers() throws Exception {
     Map<Integer, Integer> held = new HashMap<>();
     List<String> racks = List.of("a", "b", "c", "a", "b", "c");
     var placed = ReplicaPlacement.place(brokers(racks.toArray(new String[0])), 0, 36, 3, 1, 2);
@@ -36,7 +36,7 @@ final class ReplicaPlacementTest {
   }
 
   @Test
-  void refusesMoreReplicasThanBrokers() {
+  void rejectsInvalidPartitionCountOrReplicationFactor() {
     assertThrows(
         RefusedException.class, () -> ReplicaPlacement.place(brokers("", ""), 0, 1, 3, 0, 0));
     assertThrows(RefusedException.class, () -> ReplicaPlacement.place(brokers(""), 0, 0, 1, 0, 0));

@@ -21,10 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Whole clusters under faults, in one thread and under one seed: crashes, zombies, lost and late
- * requests, while topics come, go and move. Whatever was acknowledged stays, consumers read each
- * committed record once and in order, and when the faults end everything is led, in sync and where
- * it should be.
+ * Simulates whole clusters on one thread from a seed, with crashes, zombie brokers, and lost and
+ * delayed requests, while topics are created, deleted and reassigned. Checks that acknowledged
+ * records survive, that consumers read each committed record once and in order, and that after the
+ * faults every partition has a leader, a full ISR and its target assignment.
  */
 final class ClusterSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 25);
@@ -34,7 +34,7 @@ final class ClusterSimulationTest {
   private static final int BROKERS = 4;
 
   @Test
-  void losesNothingAndComesToRest() {
+  void losesNoAcknowledgedRecordsAndConverges() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
         new Run(seed, SimMutation.NONE).play();
@@ -45,11 +45,11 @@ final class ClusterSimulationTest {
   }
 
   /**
-   * The power of all goes at once: what no disk had got is lost, whatever anybody does, and yet the
-   * logs of a partition are to be alike afterwards.
+   * All brokers lose power at once. Unflushed records are unavoidably lost, but the replicas of
+   * each partition must end up identical.
    */
   @Test
-  void replicasAreAlikeAfterABlackout() {
+  void replicasConvergeAfterClusterWidePowerLoss() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
         new Run(seed, SimMutation.NONE).playThroughBlackouts();
@@ -60,12 +60,13 @@ final class ClusterSimulationTest {
   }
 
   /**
-   * The simulation looks: whatever is left out, some seed shows what it was for. Most are found at
-   * once, but who hears of a former controller most often hears the same from the new one.
+   * Checks the simulation itself: for each disabled safeguard, some seed must fail. Most fail
+   * early, but a stale controller's requests usually match those of the new one, so that case needs
+   * many seeds.
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void findsWhatIsLeftOut(SimMutation mutation) {
+  void detectsEachDisabledSafeguard(SimMutation mutation) {
     Throwable found = null;
     for (long seed = 1; seed <= 40L * SEEDS && found == null; seed++) {
       try {
@@ -74,10 +75,10 @@ final class ClusterSimulationTest {
         found = e;
       }
     }
-    assertNotNull(found, () -> mutation + " was not found");
+    assertNotNull(found, () -> mutation + " was not detected by any seed");
   }
 
-  /** One seed's cluster. */
+  /** The simulated cluster for one seed. */
   private static final class Run {
     private final SimWorld world;
     private final SimZooKeeper zooKeeper;
@@ -107,7 +108,7 @@ final class ClusterSimulationTest {
       zooKeeper.topics.forEach(this::assertAtRest);
       producers.forEach(producer -> producer.verify(leaderOf(producer.partition())));
       consumers.forEach(consumer -> consumer.verify(leaderOf(consumer.partition())));
-      check(zooKeeper.deleteRequests.isEmpty(), "not deleted: " + zooKeeper.deleteRequests);
+      check(zooKeeper.deleteRequests.isEmpty(), "topics not deleted: " + zooKeeper.deleteRequests);
     }
 
     void playThroughBlackouts() {
@@ -167,8 +168,8 @@ final class ClusterSimulationTest {
     }
 
     /**
-     * A machine goes down, and comes back without what its disk had not got. Not where it may be
-     * the last one that has something: that is lost, then, whatever anybody does.
+     * Cuts a broker's power, so that it restarts without its unflushed data. Skipped if the broker
+     * may hold the only copy of a record, which would be lost unavoidably.
      */
     private void cutPower(SimBroker victim) {
       if (brokers.values().stream().noneMatch(SimBroker::isCutShort)
@@ -185,7 +186,7 @@ final class ClusterSimulationTest {
           .anyMatch(id -> id != broker);
     }
 
-    /** A move is given up, and at that moment a replica ends that was there before it. */
+    /** Cancels a reassignment and crashes one of the original replicas at the same moment. */
     private void giveUpMove() {
       SimController controller = controller();
       if (controller == null || controller.core.reassignments().isEmpty()) {
@@ -204,7 +205,7 @@ final class ClusterSimulationTest {
       }
     }
 
-    /** A broker is taken for gone, and lives. */
+    /** Makes the controller treat a healthy broker as shutting down for a while. */
     private void mistake(SimBroker broker) {
       SimController controller = controller();
       if (controller != null) {
@@ -218,7 +219,7 @@ final class ClusterSimulationTest {
       for (int partition = 0; partition < 2; partition++) {
         partitions.put(partition, TopicZnode.Assignment.of(chosen()));
       }
-      // Names come again, so that what is left of a deleted topic would meet its successor.
+      // Topic names are reused, so that leftovers of a deleted topic would affect its successor.
       String name = "t" + ++created % 3;
       Uuid id = new Uuid(9, zooKeeper.nextZxid());
       if (zooKeeper.createTopic(name, new TopicZnode(new TreeMap<>(partitions), id))) {
@@ -291,12 +292,14 @@ final class ClusterSimulationTest {
                 TopicPartition partition = new TopicPartition(name, number);
                 TopicSnapshot.VersionedState found = zooKeeper.states.get(partition);
                 PartitionStateZnode state =
-                    requireNonNull(found, partition + " was never led").state();
-                check(!assignment.isBeingReassigned(), partition + " still moves: " + assignment);
+                    requireNonNull(found, partition + " never had a leader").state();
+                check(
+                    !assignment.isBeingReassigned(),
+                    partition + " is still being reassigned: " + assignment);
                 check(
                     new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
                     partition
-                        + " is in sync at "
+                        + " has an incomplete ISR: "
                         + found
                         + ", assigned to "
                         + assignment
@@ -304,18 +307,19 @@ final class ClusterSimulationTest {
                             .map(broker -> "\n" + broker.id + broker.replicas().get(partition))
                             .toList());
                 SimReplica leader =
-                    requireNonNull(brokers.get(state.leader()), partition + " is not led: " + state)
+                    requireNonNull(
+                            brokers.get(state.leader()), partition + " has no leader: " + state)
                         .replicas()
                         .get(partition);
                 check(
                     leader != null && leader.leader == state.leader(),
-                    partition + " does not know that it leads: " + state);
+                    partition + " has a leader that is not acting as leader: " + state);
                 for (int id : assignment.replicas()) {
                   SimReplica replica = requireNonNull(brokers.get(id)).replicas().get(partition);
                   check(
                       replica != null
                           && replica.log.entries().equals(requireNonNull(leader).log.entries()),
-                      partition + " has another log on " + id + " than on its leader");
+                      partition + " has a log on broker " + id + " that differs from the leader's");
                 }
               });
     }

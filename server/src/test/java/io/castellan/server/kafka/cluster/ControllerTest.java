@@ -20,7 +20,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Transcripts of a controller: what happens, and what it wants done about it. */
+/**
+ * Feeds events to the controller state machine and checks the resulting writes and broker requests.
+ */
 final class ControllerTest {
   private static final Uuid ID = new Uuid(1, 2);
   private static final TopicPartition T0 = new TopicPartition("t", 0);
@@ -35,14 +37,14 @@ final class ControllerTest {
   private ClusterImage image = ClusterImage.empty("c");
 
   @Test
-  void givesANewTopicALeaderAndTellsItsReplicas() {
+  void electsLeaderForNewTopicAndNotifiesReplicas() {
     start(brokers(1, 2), List.of());
     ControllerOutput asked =
         see(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(2, 1, 3))))));
     assertEquals(
         List.of(new ControllerWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
         asked.writes());
-    assertNull(image.topic("t"), "visible before its first leader");
+    assertNull(image.topic("t"), "topic must not be visible before it has a leader");
 
     ControllerOutput written = see(controller.onStateWritten(T0, 0));
     assertEquals(Set.of(1, 2), written.decisions().keySet());
@@ -55,7 +57,7 @@ final class ControllerTest {
   }
 
   @Test
-  void namesTheBrokerThatAPartitionOrADeletionWaitsFor() {
+  void reportsBrokerThatBlocksLeaderElectionOrDeletion() {
     start(brokers(1), List.of(led("t", List.of(2), state(-1, 5, 2), 12)));
     assertEquals(
         List.of(new Stall(Stall.Kind.NO_LEADER, Set.of(2), List.of(T0))), controller.stalls());
@@ -67,7 +69,7 @@ final class ControllerTest {
   }
 
   @Test
-  void namesTheBrokerThatAReassignmentWaitsFor() {
+  void reportsBrokerThatBlocksReassignment() {
     start(brokers(1, 2), List.of(led("t", List.of(1), state(1, 5, 1), 12)));
     see(controller.onReassignment(T0, List.of(2)));
     see(controller.onTopicWritten("t", 1));
@@ -79,7 +81,7 @@ final class ControllerTest {
   }
 
   @Test
-  void waitsForAReplicaToLive() {
+  void createsPartitionStateOnceAReplicaIsLive() {
     start(brokers(1), List.of());
     assertTrue(
         see(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(2))))))
@@ -91,7 +93,7 @@ final class ControllerTest {
   }
 
   @Test
-  void givesAnOldToolsTopicAnIdBeforeAnybodyHearsOfIt() {
+  void assignsMissingTopicIdBeforeNotifyingBrokers() {
     start(brokers(1), List.of());
     TopicSnapshot old = topic("t", null, Map.of(0, List.of(1)));
     ControllerOutput asked = see(controller.onNewTopics(List.of(old)));
@@ -105,7 +107,7 @@ final class ControllerTest {
   }
 
   @Test
-  void takesTheIdThatSomebodyElseGave() {
+  void adoptsTopicIdAssignedByAnotherWriter() {
     start(brokers(1), List.of());
     see(controller.onNewTopics(List.of(topic("t", null, Map.of(0, List.of(1))))));
     assertTrue(see(controller.onTopicWritten("t", -1)).writes().isEmpty());
@@ -115,7 +117,7 @@ final class ControllerTest {
   }
 
   @Test
-  void tellsWhatStandsAfterAnElectionWithoutWriting() {
+  void sendsExistingStateAfterFailoverWithoutWriting() {
     TopicSnapshot led = led("t", List.of(1, 2), state(1, 5, 1, 2), 12);
     ControllerOutput output = start(brokers(1, 2), List.of(led));
     assertTrue(output.writes().isEmpty());
@@ -127,18 +129,18 @@ final class ControllerTest {
   }
 
   @Test
-  void electsAnotherOfTheIsrWhenTheLeaderGoes() {
+  void electsAnotherIsrMemberWhenLeaderFails() {
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2, 3), state(1, 5, 1, 3), 12)));
     assertEquals(
         List.of(new ControllerWrite.SetState(T0, state(3, 6, 3), 12)),
         see(controller.onBrokers(brokers(2, 3))).writes());
-    assertEquals(1, leader(T0), "told before it was written");
+    assertEquals(1, leader(T0), "new leader must not be published before it is written");
     see(controller.onStateWritten(T0, 13));
     assertEquals(3, leader(T0));
   }
 
   @Test
-  void findsLeadersBeforeItShrinksTheIsrsOfOthers() {
+  void electsNewLeadersBeforeShrinkingOtherIsrs() {
     TopicSnapshot topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
     Map<Integer, TopicSnapshot.VersionedState> states = new TreeMap<>();
@@ -155,7 +157,7 @@ final class ControllerTest {
   }
 
   @Test
-  void keepsTheLastOfTheIsrAndWaitsForIt() {
+  void keepsLastIsrMemberAndReelectsItOnReturn() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
         List.of(new ControllerWrite.SetState(T0, state(-1, 6, 1), 12)),
@@ -168,7 +170,7 @@ final class ControllerTest {
   }
 
   @Test
-  void losesRecordsOnlyWhereThatIsAllowed() {
+  void electsUncleanLeaderWhenEnabledForTopic() {
     unclean.add("t");
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
@@ -178,9 +180,9 @@ final class ControllerTest {
         see(controller.onBrokers(brokers(2))).writes());
   }
 
-  /** KIP-966. */
+  /** Covers eligible leader replicas (KIP-966). */
   @Test
-  void remembersWhoHasAllThatWasAcknowledgedWhileTooFewAreInSync() {
+  void tracksEligibleLeaderReplicasWhileIsrIsBelowMinIsr() {
     leastInSync = 2;
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     assertEquals(
@@ -190,24 +192,25 @@ final class ControllerTest {
     assertEquals(
         List.of(new ControllerWrite.SetState(T0, state(1, 7, 1).withEligible(List.of(3)), 13)),
         see(controller.onBrokers(brokers(1))).writes(),
-        "3 has it all, 2 left while more was acknowledged");
+        "only broker 3 is eligible: writes were still acknowledged after broker 2 left");
     see(controller.onStateWritten(T0, 14));
     leastInSync = 1;
     assertEquals(
         List.of(new ControllerWrite.SetState(T0, state(1, 8, 1), 14)),
         see(controller.onTopicConfig("t")).writes(),
-        "from now on 1 acknowledges alone");
+        "the ELR is cleared because broker 1 can now acknowledge alone");
   }
 
-  /** KIP-966. */
+  /** Covers unclean shutdown handling (KIP-966). */
   @Test
-  void passesOverTheLastInSyncWhoseMachineWentDown() {
+  void skipsLastIsrMemberAfterUncleanShutdown() {
     leastInSync = 2;
     PartitionStateZnode last = state(1, 5, 1).withEligible(List.of(2, 3));
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2, 3), last, 12)));
     see(controller.onBrokers(brokers(2, 3)));
     see(controller.onStateWritten(T0, 13));
-    assertEquals(-1, leader(T0), "it may come back with more than the others have");
+    assertEquals(
+        -1, leader(T0), "no leader is elected, because broker 1 may return with more records");
 
     Map<Integer, BrokerImage> back = brokers(1, 2, 3);
     back.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
@@ -216,9 +219,9 @@ final class ControllerTest {
     assertEquals(List.of(T0), output.passedOver());
   }
 
-  /** KIP-966. */
+  /** Covers unclean shutdown handling (KIP-966). */
   @Test
-  void waitsForWhoeverHasItAllRatherThanForgetIt() {
+  void waitsForOfflineIsrMemberInsteadOfElectingReplicaWithPossibleDataLoss() {
     start(brokers(2), List.of(led("t", List.of(1, 2, 3), state(-1, 5, 1, 3), 12)));
     Map<Integer, BrokerImage> back = brokers(1, 2);
     back.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
@@ -234,7 +237,7 @@ final class ControllerTest {
   }
 
   @Test
-  void trustsTheLastInSyncWhereNobodyElseHasItAll() {
+  void electsReplicaWithPossibleDataLossWhenNoOtherIsEligible() {
     PartitionStateZnode last = state(-1, 5, 1);
     start(brokers(2), List.of(led("t", List.of(1, 2), last, 12)));
     Map<Integer, BrokerImage> back = brokers(1, 2);
@@ -244,9 +247,9 @@ final class ControllerTest {
     assertEquals(List.of(), output.passedOver());
   }
 
-  /** The one before it may have ended before it had judged. */
+  /** The previous controller may have stopped before it acted on the flag. */
   @Test
-  void aNewControllerDoubtsWhoeverStillSaysSo() {
+  void newControllerActsOnPossibleDataLossFlag() {
     leastInSync = 2;
     Map<Integer, BrokerImage> brokers = brokers(1, 2);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
@@ -255,9 +258,11 @@ final class ControllerTest {
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
   }
 
-  /** Before KIP-497 leaders write the ISR themselves, and say so later. */
+  /**
+   * Before KIP-497, leaders write the ISR to ZooKeeper themselves and notify the controller later.
+   */
   @Test
-  void doubtsOnWhenALeadersOwnWriteCameFirst() {
+  void stillRemovesReplicaWithPossibleDataLossAfterVersionConflict() {
     Map<Integer, BrokerImage> brokers = brokers(1, 2, 3);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(led("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
@@ -266,9 +271,9 @@ final class ControllerTest {
     assertEquals(Map.of(), output.decisions());
   }
 
-  /** Under its old epoch the leader would take no notice of the new replica, for ever. */
+  /** Without an epoch bump, the leader would ignore the added replica forever. */
   @Test
-  void beginsAMoveThoughALeadersOwnWriteCameFirst() {
+  void stillBumpsEpochForReassignmentAfterVersionConflict() {
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     see(controller.onReassignment(T0, List.of(1, 3)));
     see(controller.onTopicWritten("t", 1));
@@ -278,7 +283,7 @@ final class ControllerTest {
   }
 
   @Test
-  void electsThePreferredThoughALeadersOwnWriteCameFirst() {
+  void stillElectsPreferredLeaderAfterVersionConflict() {
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2, 3), state(2, 5, 2, 1), 12)));
     see(controller.onElection(ElectionType.PREFERRED, List.of(T0)));
     assertEquals(
@@ -291,7 +296,7 @@ final class ControllerTest {
   }
 
   @Test
-  void looksAgainAtWhatChangedWhileAWriteWasOnItsWay() {
+  void reconcilesChangesThatArriveWhileWriteIsInFlight() {
     start(brokers(1, 2, 3), List.of(led("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     see(controller.onBrokers(brokers(2, 3)));
     assertTrue(see(controller.onBrokers(brokers(3))).writes().isEmpty());
@@ -301,7 +306,7 @@ final class ControllerTest {
   }
 
   @Test
-  void makesAStateThatSomebodyRemovedAgainWithTheEpochThatFollows() {
+  void recreatesDeletedStateZnodeWithNextLeaderEpoch() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(1, 5, 1, 2), 12)));
     see(controller.onBrokers(brokers(2)));
     assertEquals(
@@ -314,7 +319,7 @@ final class ControllerTest {
   }
 
   @Test
-  void makesNoStateOfATopicThatIsToBeDeleted() {
+  void doesNotRecreateStateOfTopicMarkedForDeletion() {
     start(brokers(1), List.of(led("t", List.of(1), state(-1, 5, 1), 12)));
     see(controller.onDeleteRequests(List.of("t")));
     ControllerOutput conflict = see(controller.onStateConflict(T0, null));
@@ -323,7 +328,7 @@ final class ControllerTest {
   }
 
   @Test
-  void tellsARestartedBrokerEverythingAgain() {
+  void resendsPartitionStateToRestartedBroker() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
@@ -332,9 +337,12 @@ final class ControllerTest {
     assertEquals(999, requireNonNull(image.broker(2)).epoch());
   }
 
-  /** A stock broker keeps the high watermarks of those alone of which it hears first. */
+  /**
+   * An Apache Kafka broker keeps the high watermarks only of the partitions in its first
+   * LeaderAndIsr request.
+   */
   @Test
-  void tellsWhoArrivesAlsoOfPartitionsThatAreAboutToBeLed() {
+  void sendsNewBrokerPartitionsThatHaveAPendingElection() {
     start(brokers(1), List.of(led("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerOutput output = see(controller.onBrokers(brokers(1, 2)));
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
@@ -343,7 +351,7 @@ final class ControllerTest {
   }
 
   @Test
-  void doesNotLetARestartedBrokerLeadWhatOthersAreAboutToLead() {
+  void doesNotSendStaleLeadershipToRestartedBroker() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(2, 5, 1, 2), 12)));
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
@@ -353,7 +361,7 @@ final class ControllerTest {
   }
 
   @Test
-  void takesWhatItFindsWhenAnotherStateStandsThere() {
+  void adoptsExistingStateOnCreateConflict() {
     start(brokers(1, 2), List.of());
     see(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerOutput output =
@@ -376,7 +384,7 @@ final class ControllerTest {
   }
 
   @Test
-  void deletesATopicReplicaByReplica() {
+  void deletesTopicZnodesAfterAllReplicasAreDeleted() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2), state(1, 5, 1, 2), 12)));
     ControllerOutput output = see(controller.onDeleteRequests(Set.of("t")));
     assertNull(image.topic("t"));
@@ -394,7 +402,7 @@ final class ControllerTest {
   }
 
   @Test
-  void deletesATopicWhereItCanAndTheRestWhenItsBrokerIsBack() {
+  void completesTopicDeletionWhenOfflineBrokerReturns() {
     start(brokers(1, 2), List.of(led("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12)));
     ControllerOutput begun = see(controller.onDeleteRequests(Set.of("t")));
     assertNull(image.topic("t"));
@@ -405,11 +413,13 @@ final class ControllerTest {
     see(controller.onReplicaDeleted(1, T0, true));
     assertTrue(see(controller.onReplicaDeleted(2, T0, true)).writes().isEmpty());
     assertTrue(controller.isDeletionHeldUp("t"));
-    assertEquals(List.of(), controller.ledBy(1), "it may stop");
+    assertEquals(
+        List.of(), controller.ledBy(1), "the deleted topic must not block controlled shutdown");
 
     ControllerOutput back = see(controller.onBrokers(brokers(1, 2, 3)));
     assertEquals(List.of(new StopReplica(3, T0, Controller.DELETED_EPOCH, true)), back.stops());
-    assertEquals("t", back.forgotten().get(0).name(), "its process may have lived on");
+    assertEquals(
+        "t", back.forgotten().get(0).name(), "the broker may still have the topic in its metadata");
     assertTrue(back.decisions().isEmpty());
     assertFalse(controller.isDeletionHeldUp("t"));
     assertEquals(
@@ -417,9 +427,9 @@ final class ControllerTest {
         see(controller.onReplicaDeleted(3, T0, true)).writes());
   }
 
-  /** Replicas that the one before it had deleted would be made anew, and the topic be empty. */
+  /** Otherwise replicas that the previous controller deleted would be recreated empty. */
   @Test
-  void aNewControllerShowsNoTopicWhoseDeletionWaitsForABroker() {
+  void newControllerDoesNotPublishPartlyDeletedTopic() {
     TopicSnapshot half = led("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
     ControllerOutput output = see(controller.start(brokers(1, 2), List.of(half), Set.of("t")));
     assertTrue(output.decisions().isEmpty());
@@ -429,9 +439,9 @@ final class ControllerTest {
     assertEquals(4, output.stops().size());
   }
 
-  /** As operators do who cannot wait for a broker. */
+  /** Operators remove the znodes manually when they cannot wait for an offline broker. */
   @Test
-  void aTopicThatIsRemovedByHandWhileItsDeletionWaitsIsNotWaitedFor() {
+  void manualZnodeRemovalEndsBlockedTopicDeletion() {
     start(brokers(1), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     see(controller.onDeleteRequests(Set.of("t")));
     see(controller.onReplicaDeleted(1, T0, true));
@@ -446,18 +456,18 @@ final class ControllerTest {
   }
 
   @Test
-  void resumesADeletionAfterAnElection() {
+  void resumesTopicDeletionAfterFailover() {
     ControllerOutput output =
         see(
             controller.start(
                 brokers(1), List.of(topic("t", null, Map.of(0, List.of(1)))), Set.of("t")));
-    assertTrue(output.writes().isEmpty(), "recreates what is to be deleted");
+    assertTrue(output.writes().isEmpty(), "must not write state for a topic being deleted");
     assertEquals(2, output.stops().size());
     assertNull(image.topic("t"));
   }
 
   @Test
-  void neitherGrowsNorForgetsATopicThatIsBeingDeleted() {
+  void revertsPartitionIncreaseOfTopicBeingDeleted() {
     start(brokers(1), List.of(led("t", List.of(1, 2), state(1, 5, 1), 12)));
     see(controller.onDeleteRequests(Set.of("t")));
     TopicZnode grown = topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(1))).znode();
@@ -468,7 +478,7 @@ final class ControllerTest {
   }
 
   @Test
-  void dropsWishesThatItCannotFulfil() {
+  void dropsDeleteRequestForUnknownTopicOrWhenDeletionIsDisabled() {
     start(brokers(1), List.of());
     assertEquals(
         List.of(new ControllerWrite.DropDeleteRequest("unknown")),
@@ -483,7 +493,7 @@ final class ControllerTest {
   }
 
   @Test
-  void stopsButKeepsWhatVanishedWithoutAWish() {
+  void stopsReplicasButKeepsLogsOfExternallyRemovedTopic() {
     start(brokers(1), List.of(led("t", List.of(1), state(1, 5, 1), 12)));
     ControllerOutput output = see(controller.onTopicsGone(Set.of("t")));
     assertEquals(List.of(new StopReplica(1, T0, Controller.DELETED_EPOCH, false)), output.stops());
@@ -499,7 +509,7 @@ final class ControllerTest {
     return output;
   }
 
-  /** The first thing that a broker is told. */
+  /** Returns the first LeaderAndIsr update for a broker. */
   private static PartitionDecision first(ControllerOutput output, int broker) {
     return requireNonNull(output.decisions().get(broker)).get(0);
   }

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Who leads a partition, over every state that three replicas can be in. */
+/** Tests the leader election rules over all states of a partition with three replicas. */
 final class LeaderElectionTest {
   private static final List<Integer> REPLICAS = List.of(2, 0, 1);
 
   @Test
-  void noRuleChangesWhatIsSettled() {
+  void noRuleChangesAStableState() {
     int settled = 0;
     for (List<Integer> online : subsets()) {
       for (List<Integer> staying : subsets()) {
@@ -34,14 +34,14 @@ final class LeaderElectionTest {
   }
 
   @Test
-  void withAllReplicasThereWhoeverLeadsThemIsSettled() {
+  void stateWithFullLiveIsrIsStableForAnyLeader() {
     LeaderElection election = new LeaderElection(REPLICAS, id -> true, id -> true, 5);
     for (int leader : REPLICAS) {
       assertTrue(election.isSettled(new PartitionStateZnode(1, leader, 3, List.of(0, 1, 2), true)));
     }
   }
 
-  /** What a look at a partition makes of its state when nobody wants anything else of it. */
+  /** Returns the result of reconciling a state when no election or epoch bump is pending. */
   private static PartitionStateZnode looked(
       LeaderElection election, PartitionStateZnode state, int leastInSync) {
     PartitionStateZnode known =

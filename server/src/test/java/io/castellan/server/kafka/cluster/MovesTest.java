@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Transcripts of a controller that is asked for something: other ISRs, other leaders, other
- * brokers.
+ * Tests how the controller state machine handles ISR changes, controlled shutdown, elections and
+ * reassignments.
  */
 final class MovesTest {
   private static final Uuid ID = new Uuid(1, 2);
@@ -36,7 +36,7 @@ final class MovesTest {
               1, EPOCH, true, true, topic -> false, (topic, replicas) -> 1, () -> ID));
 
   @Test
-  void letsALeaderHaveAnotherIsrAndTellsOnlyWhoAsks() {
+  void acceptsIsrChangeWithoutSendingLeaderAndIsr() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     assertNull(ask(1, 5, 12, 1, 2));
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(1, 5, 1, 2), 12)), last.writes());
@@ -50,7 +50,7 @@ final class MovesTest {
   }
 
   @Test
-  void refusesAnIsrThatIsOutdatedOrUnsound() {
+  void rejectsStaleOrInvalidIsrChange() {
     start(brokers(1, 2), List.of(1, 2, 3), state(1, 5, 1));
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, error(1, 4, 12, 1, 2));
     assertEquals(ErrorCode.NOT_CONTROLLER, error(1, 6, 12, 1, 2));
@@ -63,9 +63,12 @@ final class MovesTest {
     assertEquals(ErrorCode.INELIGIBLE_REPLICA, error(1, 5, 12, 1, 2));
   }
 
-  /** A stock leader that is told that its topic is unknown never asks again in its epoch. */
+  /**
+   * An Apache Kafka leader that gets UNKNOWN_TOPIC_OR_PARTITION does not retry within its leader
+   * epoch.
+   */
   @Test
-  void asksALeaderForPatienceWhileItsTopicGetsAnId() {
+  void returnsNotControllerForIsrChangeWhileTopicIdIsPending() {
     controller.start(
         brokers(1, 2),
         List.of(
@@ -82,7 +85,7 @@ final class MovesTest {
   }
 
   @Test
-  void keepsABrokerOutThatHasFetchedInAnotherLife() {
+  void rejectsIsrMemberWithStaleBrokerEpoch() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     @Nullable IsrVerdict[] verdict = new IsrVerdict[1];
     last =
@@ -94,7 +97,7 @@ final class MovesTest {
   }
 
   @Test
-  void takesUpWhatALeaderWroteByItself() {
+  void adoptsIsrWrittenDirectlyByLeader() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     last = controller.onIsrRead(T0, new TopicSnapshot.VersionedState(state(1, 5, 1, 2), 13));
     assertTrue(last.decisions().isEmpty());
@@ -102,19 +105,20 @@ final class MovesTest {
   }
 
   @Test
-  void givesAwayWhatABrokerLeadsBeforeItStops() {
+  void movesLeadershipOnControlledShutdown() {
     start(brokers(1, 2, 3), List.of(1, 2, 3), state(1, 5, 1, 2, 3));
     last = controller.onLeaving(1);
     assertEquals(List.of(T0), controller.unsettledOf(1));
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2, 3), 12)), last.writes());
     last = controller.onStateWritten(T0, 13);
-    assertEquals(Set.of(1, 2, 3), last.decisions().keySet(), "who led must know that it does not");
+    assertEquals(
+        Set.of(1, 2, 3), last.decisions().keySet(), "the previous leader must be notified");
     assertEquals(List.of(), last.stops());
     assertEquals(List.of(), controller.ledBy(1));
   }
 
   @Test
-  void stopsWhatABrokerFollowsBeforeItStops() {
+  void stopsFollowerReplicasOnControlledShutdown() {
     start(brokers(1, 2, 3), List.of(1, 2, 3), state(1, 5, 1, 2, 3));
     controller.onLeaving(2);
     last = controller.onStateWritten(T0, 13);
@@ -122,9 +126,9 @@ final class MovesTest {
     assertEquals(List.of(new StopReplica(2, T0, 6, false)), last.stops());
   }
 
-  /** It would keep the ISR that it has for as long as it keeps its epoch. */
+  /** A leader older than 3.3 would otherwise not change its ISR again within its leader epoch. */
   @Test
-  void givesALeaderThatAwaitsOneANewEpochWhenItIsRefused() {
+  void bumpsLeaderEpochWhenRejectingIsrChangeOfOldLeader() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     controller.onLeaving(2);
     IsrAsk ask = new IsrAsk(T0, 1, List.of(1, 2), List.of(), 5, 12, false, true);
@@ -136,7 +140,7 @@ final class MovesTest {
   }
 
   @Test
-  void tellsABrokerThatStaysAfterAllWhatItIs() {
+  void resendsStateWhenControlledShutdownIsCancelled() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     controller.onLeaving(1);
     controller.onStateWritten(T0, 13);
@@ -144,11 +148,12 @@ final class MovesTest {
     assertEquals(Set.of(1), last.decisions().keySet());
     assertEquals(2, requireNonNull(last.decisions().get(1)).get(0).state().leader());
     assertNull(ask(2, 6, 13, 2, 1));
-    assertTrue(controller.onStaying(1).decisions().isEmpty(), "once is enough");
+    assertTrue(
+        controller.onStaying(1).decisions().isEmpty(), "a repeated cancellation sends nothing");
   }
 
   @Test
-  void letsNobodyLeadANewPartitionWhoIsAboutToStop() {
+  void doesNotElectShuttingDownBrokerForNewPartition() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     controller.onLeaving(1);
     assertEquals(
@@ -160,14 +165,14 @@ final class MovesTest {
   }
 
   @Test
-  void leavesALastReplicaInSyncItsPartition() {
+  void keepsLeadershipOnShuttingDownBrokerIfItIsTheOnlyIsrMember() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     assertTrue(controller.onLeaving(1).writes().isEmpty());
     assertEquals(List.of(T0), controller.ledBy(1));
   }
 
   @Test
-  void electsThePreferredLeaderIfItIsInSync() {
+  void electsPreferredLeaderOnlyIfItIsInIsr() {
     start(brokers(1, 2), List.of(1, 2), state(2, 5, 2));
     assertTrue(controller.onElection(ElectionType.PREFERRED, List.of(T0)).writes().isEmpty());
     assertEquals(
@@ -184,14 +189,14 @@ final class MovesTest {
   }
 
   @Test
-  void findsBrokersThatLeadTooLittle() {
+  void detectsLeaderImbalance() {
     start(brokers(1, 2), List.of(1, 2), state(2, 5, 2, 1));
     assertEquals(List.of(T0), controller.elections().unbalanced(10));
     assertEquals(List.of(), controller.elections().unbalanced(100));
   }
 
   @Test
-  void electsUncleanlyWhenToldTo() {
+  void electsUncleanLeaderOnRequest() {
     start(brokers(2), List.of(1, 2), state(-1, 5, 1));
     assertEquals(
         List.of(
@@ -201,7 +206,7 @@ final class MovesTest {
   }
 
   @Test
-  void movesAPartitionStepByStep() {
+  void reassignsPartitionStepByStep() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
     Assignment moving = new Assignment(List.of(3, 2, 1), List.of(3), List.of(1));
     last = controller.onReassignment(T0, List.of(3, 2));
@@ -229,7 +234,7 @@ final class MovesTest {
   }
 
   @Test
-  void givesUpAMoveAndDeletesWhatItHadAdded() {
+  void cancellingReassignmentDeletesAddedReplicas() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
     controller.onReassignment(T0, List.of(3, 2));
     controller.onTopicWritten("t", 1);
@@ -242,7 +247,7 @@ final class MovesTest {
         List.of(new ControllerWrite.SetTopic("t", topic(Assignment.of(List.of(2, 1))), 1)),
         last.writes());
     last = controller.onTopicWritten("t", 2);
-    assertEquals(List.of(), last.stops(), "the state may rely on it still");
+    assertEquals(List.of(), last.stops(), "the added replica is kept until a new state is stored");
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(1, 7, 1, 2), 13)), last.writes());
     last = controller.onStateWritten(T0, 14);
     assertEquals(
@@ -251,9 +256,12 @@ final class MovesTest {
         ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, requireNonNull(controller.judge(T0, null)).error());
   }
 
-  /** The controller that gave up the move ended before the state stood without 3. */
+  /**
+   * The previous controller cancelled the reassignment but stopped before it removed broker 3 from
+   * the ISR.
+   */
   @Test
-  void deletesWhatAMoveHadAddedThatAnotherControllerGaveUp() {
+  void deletesReplicasOfReassignmentCancelledByPreviousController() {
     last =
         controller.start(
             brokers(1, 2, 3),
@@ -271,14 +279,15 @@ final class MovesTest {
         List.of(new StopReplica(3, T0, 6, false), new StopReplica(3, T0, 6, true)), last.stops());
   }
 
-  /** Everybody who asks for another ISR of the partition would wait for it. */
+  /** Otherwise every ISR change of the partition would wait forever for the assignment write. */
   @Test
-  void refusesAMoveThatZooKeeperCannotHold() {
+  void dropsReassignmentThatExceedsZnodeSizeLimit() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
     controller.onReassignmentZnode(Map.of(T0, List.of(3, 2)));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
-    controller.onReassignment(T0, null); // takes 3 away: nobody else may lead meanwhile
+    // Removes broker 3, so leadership is frozen meanwhile.
+    controller.onReassignment(T0, null);
     assertTrue(controller.onBrokers(brokers(2, 3)).writes().isEmpty());
     assertNull(ask(1, 6, 13, 1));
     last = controller.onTopicTooLong("t");
@@ -289,12 +298,12 @@ final class MovesTest {
     assertEquals(ErrorCode.NONE, error(2, 7, 14, 2));
 
     last = controller.onReassignment(T0, List.of(2));
-    assertEquals(1, last.writes().size(), "the next is tried at once");
+    assertEquals(1, last.writes().size(), "the next reassignment is attempted immediately");
     assertNull(controller.refusal(T0));
   }
 
   @Test
-  void takesAMoveThatZooKeeperCannotHoldOffTheToolsZnode() {
+  void removesOversizedReassignmentFromReassignmentZnode() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignmentZnode(Map.of(T0, List.of(2)));
     last = controller.onTopicTooLong("t");
@@ -304,7 +313,7 @@ final class MovesTest {
   }
 
   @Test
-  void doesNotGiveUpAMoveWhoseReplicasAreTheOnlyOnesInSync() {
+  void rejectsCancellationThatWouldDeleteAllIsrMembers() {
     Assignment moving = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
     TopicSnapshot.VersionedState state = new TopicSnapshot.VersionedState(state(3, 5, 3), 12);
     controller.start(
@@ -320,9 +329,9 @@ final class MovesTest {
     assertNull(controller.judge(T0, List.of(3)));
   }
 
-  /** It died while the state was written by which it was in sync. */
+  /** The target broker fails while the state that adds it to the ISR is being written. */
   @Test
-  void deletesNothingWhileTheBrokerIsGoneThatAPartitionMovesTo() {
+  void keepsOldReplicasWhenTargetBrokerFailsWhileJoiningIsr() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(2));
     controller.onTopicWritten("t", 1);
@@ -336,9 +345,9 @@ final class MovesTest {
     assertEquals(List.of(), last.writes());
   }
 
-  /** Nor when it dies while the state is written by which it is alone. */
+  /** The target broker fails while the state that makes it the only ISR member is being written. */
   @Test
-  void deletesNothingBeforeTheBrokerIsBackThatAPartitionHasMovedTo() {
+  void keepsOldReplicasUntilFailedTargetBrokerReturns() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(2));
     controller.onTopicWritten("t", 1);
@@ -358,7 +367,7 @@ final class MovesTest {
   }
 
   @Test
-  void takesBackWhatAMoveHadAddedWhenAllOthersInSyncAreGone() {
+  void restoresAddedReplicaAfterCancellationWhenOtherIsrMembersAreOffline() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
@@ -369,7 +378,10 @@ final class MovesTest {
     assertEquals(
         List.of(new ControllerWrite.SetTopic("t", topic(Assignment.of(List.of(1))), 1)),
         last.writes());
-    assertEquals(List.of(), controller.onBrokers(brokers(2, 4)).writes(), "4 is about to go");
+    assertEquals(
+        List.of(),
+        controller.onBrokers(brokers(2, 4)).writes(),
+        "broker 4 is not elected while it is being removed");
 
     last = controller.onTopicWritten("t", 2);
     assertEquals(List.of(), last.stops());
@@ -390,9 +402,11 @@ final class MovesTest {
         List.of(new StopReplica(4, T0, 8, false), new StopReplica(4, T0, 8, true)), last.stops());
   }
 
-  /** A leader that writes its ISR by itself (before KIP-497) does not wait for an assignment. */
+  /**
+   * A leader that writes its ISR directly (before KIP-497) does not wait for a pending assignment.
+   */
   @Test
-  void doesNotDeleteAReplicaThatAloneIsInSyncByNow() {
+  void doesNotDeleteReplicaThatBecameTheOnlyIsrMember() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
@@ -412,9 +426,9 @@ final class MovesTest {
         last.writes());
   }
 
-  /** Or a controller that comes next would not know of the first move. */
+  /** Otherwise the next controller would not know about the first reassignment. */
   @Test
-  void writesNoAssignmentBackThatHasChangedMeanwhile() {
+  void secondAssignmentWritePreservesFirstReassignment() {
     Assignment one = Assignment.of(List.of(1));
     TopicPartition second = new TopicPartition("t", 1);
     controller.start(
@@ -436,7 +450,7 @@ final class MovesTest {
   }
 
   @Test
-  void goesOnWithAMoveThatAnotherControllerBegan() {
+  void resumesReassignmentStartedByPreviousController() {
     Assignment moving = new Assignment(List.of(2, 1), List.of(2), List.of(1));
     last =
         controller.start(
@@ -451,9 +465,9 @@ final class MovesTest {
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), last.writes());
   }
 
-  /** A leader that has not heard of the move takes no notice of replicas that are added. */
+  /** A leader that was not notified of the reassignment ignores the added replicas. */
   @Test
-  void tellsReplicasOfAMoveThatAnotherControllerMayNotHaveToldThemOf() {
+  void bumpsLeaderEpochForOngoingReassignmentAfterFailover() {
     Assignment moving = new Assignment(List.of(2, 1), List.of(2), List.of(1));
     last =
         controller.start(
@@ -471,9 +485,12 @@ final class MovesTest {
     assertTrue(requireNonNull(last.decisions().get(2)).get(0).isNew());
   }
 
-  /** With an empty disk it would make a log, and have the others cut theirs. */
+  /**
+   * If it were marked as new, a replica with an empty disk would create a log and make the others
+   * truncate theirs.
+   */
   @Test
-  void aReplicaThatAMoveAddsIsNewNoMoreOnceItIsInSync() {
+  void addedReplicaIsNotMarkedNewOnceItIsInIsr() {
     start(brokers(1, 2, 3), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(2, 3));
     controller.onTopicWritten("t", 1);
@@ -487,7 +504,7 @@ final class MovesTest {
   }
 
   @Test
-  void tellsAToolThroughItsZnodeWhatIsDone() {
+  void removesFinishedAndInvalidEntriesFromReassignmentZnode() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     TopicPartition unknown = new TopicPartition("t", 9);
     Map<TopicPartition, List<Integer>> wish = Map.of(T0, List.of(2), unknown, List.of(2));
@@ -506,7 +523,7 @@ final class MovesTest {
   }
 
   @Test
-  void doesNotRelyOnReplicasWhoseDiskHasFailed() {
+  void removesReplicaInFailedLogDirFromIsr() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     last = controller.onDirectoryFailed(1);
     assertEquals(Set.of(1), last.decisions().keySet());
@@ -515,9 +532,9 @@ final class MovesTest {
     assertEquals(List.of(1), shown().failed());
   }
 
-  /** As when there had been no room for its log, and now there is. */
+  /** Models a log that could not be created for lack of disk space and later recovers. */
   @Test
-  void aReplicaLeadsAgainOnceItsBrokerSaysThatItHasItsLog() {
+  void reelectsReplicaAfterItsLogRecovers() {
     start(brokers(1), List.of(1), state(1, 5, 1));
     last = controller.onReplicasAnswered(1, Map.of(T0, true));
     assertEquals(List.of(new ControllerWrite.SetState(T0, state(-1, 6, 1), 12)), last.writes());
@@ -545,7 +562,7 @@ final class MovesTest {
     assertEquals(List.of(), last.writes());
   }
 
-  /** The partition as everyone is told of it by the last event. */
+  /** Returns the partition image that the last event published. */
   private PartitionImage shown() {
     return requireNonNull(last.delta().topics().get("t")).partitions().get(0);
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What one broker is told, and in which order. */
+/** Tests the order and coalescing of the controller's requests to one broker. */
 final class OutboxTest {
   private static final TopicPartition T0 = new TopicPartition("t", 0);
   private static final TopicPartition T1 = new TopicPartition("t", 1);
@@ -22,7 +22,7 @@ final class OutboxTest {
   private final Outbox outbox = new Outbox();
 
   @Test
-  void tellsRolesThenNewsThenStops() {
+  void sendsLeaderAndIsrThenUpdateMetadataThenStopReplica() {
     outbox.add(stop(T1, true));
     outbox.add(stop(T0, false));
     outbox.add(topic(7), List.of(partition(7)));
@@ -36,7 +36,7 @@ final class OutboxTest {
   }
 
   @Test
-  void letsTheNewestWordWinAndRemembersThatAReplicaIsNew() {
+  void keepsOnlyLatestUpdateAndPreservesIsNewFlag() {
     outbox.add(role(T0, 3, true));
     outbox.add(role(T0, 4, false));
     outbox.add(topic(3), List.of(partition(3)));
@@ -47,7 +47,7 @@ final class OutboxTest {
   }
 
   @Test
-  void tellsOfThePartitionsThatHaveChangedOrOfAll() {
+  void sendsOnlyChangedPartitionsUnlessAllChanged() {
     TopicImage both = new TopicImage("t", Uuid.ZERO, List.of(partition(3), PARTITION_1));
     outbox.add(both, List.of(PARTITION_1));
     assertEquals(
@@ -59,7 +59,7 @@ final class OutboxTest {
   }
 
   @Test
-  void doesNotStartWhatIsToStop() {
+  void stopReplicaReplacesQueuedLeaderAndIsr() {
     outbox.add(role(T0, 3, false));
     outbox.add(stop(T0, false));
     assertEquals(new Outbox.Stops(List.of(stop(T0, false))), outbox.next());
@@ -67,7 +67,7 @@ final class OutboxTest {
   }
 
   @Test
-  void deletesALogBeforeAnotherOfItsNameBegins() {
+  void deletesReplicaBeforeRecreatingIt() {
     outbox.add(stop(T0, true));
     outbox.add(role(T0, 0, true));
     assertEquals(new Outbox.Stops(List.of(stop(T0, true))), outbox.next());
@@ -75,7 +75,7 @@ final class OutboxTest {
   }
 
   @Test
-  void letsATopicBeForgottenBeforeAnotherOfItsNameIsShown() {
+  void removesTopicFromMetadataBeforeRecreatingIt() {
     outbox.forget(topic(3));
     outbox.add(topic(0), List.of(partition(0)));
     assertEquals(new Outbox.News(List.of(), List.of(topic(3))), outbox.next());
@@ -83,14 +83,14 @@ final class OutboxTest {
   }
 
   @Test
-  void tellsWhoLivesThoughNothingElseChanged() {
+  void sendsLiveBrokersWithoutTopicChanges() {
     outbox.addBrokers();
     assertEquals(new Outbox.News(List.of(), List.of()), outbox.next());
     assertNull(outbox.next());
   }
 
   @Test
-  void tellsWhoLivesBeforeAReplicaIsToFollowThem() {
+  void sendsLiveBrokersBeforeLeaderAndIsr() {
     outbox.addBrokers();
     outbox.add(role(T0, 3, false));
     assertEquals(new Outbox.News(List.of(), List.of()), outbox.next());
@@ -100,7 +100,7 @@ final class OutboxTest {
   }
 
   @Test
-  void tellsWhomItMeetsOfAllTopicsFirstAndOfStandingRolesBesideWhatIsNew() {
+  void sendsFullMetadataFirstAndInterleavesUnchangedStates() {
     outbox.introduce(List.of(topic(3)));
     for (int i = 0; i < 2 * Outbox.MOST_STANDING; i++) {
       outbox.addStanding(role(new TopicPartition("u", i), 3, false));

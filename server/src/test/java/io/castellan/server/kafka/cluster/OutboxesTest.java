@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Who is told what at once, and what may wait. */
+/**
+ * Tests when a broker gets all of its partition states at once and when it gets them in batches.
+ */
 final class OutboxesTest {
   private static final int PARTITIONS = 2500;
 
@@ -25,7 +27,7 @@ final class OutboxesTest {
   private final Outboxes outboxes = new Outboxes(1);
 
   @Test
-  void tellsRolesAgainSomeAtATimeWhenOnlyTheControllerIsNew() {
+  void resendsPartitionStatesInBatchesAfterControllerFailover() {
     outboxes.add(controller.start(brokers(1, 2), List.of(topic()), Set.of()));
     assertEquals(List.of("1 topics", "1000 roles", "1000 roles", "500 roles"), told(2, 9));
     outboxes.add(controller.onBrokers(brokers(1, 2, 3)));
@@ -33,7 +35,7 @@ final class OutboxesTest {
   }
 
   @Test
-  void tellsEverythingAtOnceToWhoStartsAgain() {
+  void sendsAllPartitionStatesAtOnceToRestartedBroker() {
     outboxes.add(controller.start(brokers(1, 2), List.of(topic()), Set.of()));
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
@@ -41,9 +43,12 @@ final class OutboxesTest {
     assertEquals(List.of("1 topics", "2500 roles"), told(2, 9));
   }
 
-  /** There was no controller when it went, or the last one had not told everybody yet. */
+  /**
+   * The topic was removed while there was no controller, or before the previous one had notified
+   * all brokers.
+   */
   @Test
-  void tellsOfTopicsThatWereGoneBeforeItKnewOfThem() {
+  void sendsRemovalOfTopicsDeletedBeforeFailover() {
     TopicImage gone =
         new TopicImage(
             "u", Uuid.ZERO, List.of(new PartitionImage(0, 1, 3, List.of(1), List.of(1), 3)));
@@ -76,7 +81,7 @@ final class OutboxesTest {
     return brokers;
   }
 
-  /** On all three, and led by the first. */
+  /** Returns a topic with replicas on all three brokers, led by broker 1. */
   private static TopicSnapshot topic() {
     TreeMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
     Map<Integer, TopicSnapshot.VersionedState> states = new HashMap<>();

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A broker of a simulated cluster: it replicates, and does what it takes for its controller. */
+/** A simulated broker that replicates partitions and follows the controller's requests. */
 final class SimBroker {
   private static final int TICK_MS = 15;
   private static final int ASK_TIMEOUT_MS = 100;
@@ -32,7 +32,7 @@ final class SimBroker {
   private int controllerId = -1;
   private int controllerEpoch;
 
-  /** Grows with every start, so that what the process did before does not go on. */
+  /** Incremented at every start, so that tasks of an earlier incarnation do not run. */
   private int run;
 
   private SimZooKeeper.@Nullable Session session;
@@ -40,15 +40,15 @@ final class SimBroker {
   boolean up;
 
   /**
-   * Stock, of before 3.3: once refused another ISR it asks for none until it has a new epoch, and
-   * who only tells it to stop does not keep it from leading.
+   * Behaves like Apache Kafka before 3.3: after a rejected ISR change it waits for a new leader
+   * epoch, and StopReplica alone does not end its leadership.
    */
   private final boolean old;
 
-  /** The power went while it ran, and no controller has heard of that yet. */
+  /** Set after a power loss, until a controller has acted on it. */
   private boolean cutShort;
 
-  /** A controller has heard of it in this run. */
+  /** Whether a controller has seen the possible-data-loss flag during this incarnation. */
   private boolean introduced;
 
   @Nullable SimController controller;
@@ -70,7 +70,7 @@ final class SimBroker {
     return replicas;
   }
 
-  /** Which start of the process this is; -1 while there is none. */
+  /** Returns the current incarnation, or -1 while the broker is down. */
   int run() {
     return up ? run : -1;
   }
@@ -86,7 +86,7 @@ final class SimBroker {
     }
   }
 
-  /** In a new session: register, and stand for election. */
+  /** Opens a session, registers, and runs for controller. */
   private void join() {
     SimZooKeeper.Session opened = zooKeeper.new Session(this::onEvent);
     session = opened;
@@ -125,7 +125,10 @@ final class SimBroker {
         });
   }
 
-  /** The process is gone at once; ZooKeeper notices after a while, unless it is back before. */
+  /**
+   * Kills the process. ZooKeeper removes its registration after a delay, unless it has registered
+   * again by then.
+   */
   void crash() {
     if (up) {
       end();
@@ -133,20 +136,23 @@ final class SimBroker {
     }
   }
 
-  /** Whether it takes requests: not before it has registered, for it has no epoch until then. */
+  /**
+   * Returns whether the broker accepts requests, which requires a broker epoch from its
+   * registration.
+   */
   boolean isListening() {
     return up && epoch >= 0;
   }
 
-  /** Whether it may lack records, and no controller knows. */
+  /** Returns whether the broker may have lost records that no controller has accounted for. */
   boolean isCutShort() {
     return cutShort;
   }
 
-  /** Its machine is gone at once, with what the disk had not got. */
+  /** Kills the machine, which loses unflushed data. */
   void losePower() {
     if (up) {
-      world.trace("broker " + id + " loses its power");
+      world.trace("broker " + id + " loses power");
       end();
       cutShort = true;
       replicas.values().forEach(replica -> replica.onPowerLoss(world.random));
@@ -167,7 +173,7 @@ final class SimBroker {
     world.later(0, 200, () -> zooKeeper.unregister(id, past));
   }
 
-  /** ZooKeeper gives the broker up while it lives, and it does not know for a while. */
+  /** Expires the session of the running broker, which notices only after a delay. */
   void loseSession() {
     SimZooKeeper.Session lost = session;
     if (!up || lost == null) {
@@ -195,9 +201,9 @@ final class SimBroker {
   }
 
   /**
-   * A controller's word.
+   * Handles a controller request.
    *
-   * @return what became of each partition; null when the whole word was refused
+   * @return the error code of each partition, or null if the whole request was rejected as stale
    */
   @Nullable Map<TopicPartition, ErrorCode> receive(
       int fromId, int fromEpoch, long forEpoch, Outbox.Word word) {
@@ -212,7 +218,7 @@ final class SimBroker {
       world.later(TRUST_MS, TRUST_MS, () -> endDoubts(run));
     }
     if (!(word instanceof Outbox.News)) {
-      world.trace("broker " + id + " hears from " + fromId + "@" + fromEpoch + ": " + word);
+      world.trace("broker " + id + " receives from " + fromId + "@" + fromEpoch + ": " + word);
     }
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     if (word instanceof Outbox.Roles roles) {
@@ -242,7 +248,8 @@ final class SimBroker {
   private ErrorCode take(PartitionDecision decision) {
     SimReplica replica = replicas.get(decision.topicPartition());
     if (replica == null || !replica.topicId.equals(decision.topicId())) {
-      // A log of another topic of that name was moved away from here while the broker was down.
+      // Also replaces the log of an earlier topic with this name that was reassigned while the
+      // broker was down.
       replica = new SimReplica(id, decision.topicId());
       replicas.put(decision.topicPartition(), replica);
     }
@@ -311,9 +318,9 @@ final class SimBroker {
   }
 
   /**
-   * An idempotent producer sends the next record, or one again whose answer it has not got.
+   * Handles an idempotent producer's next record, or a retry of its last one.
    *
-   * @return the offset that the high watermark must pass; -1 when it was not taken
+   * @return the offset that the high watermark must pass, or -1 if the record was rejected
    */
   long produce(TopicPartition partition, SimReplica replica, long record) {
     if (!up
@@ -332,7 +339,7 @@ final class SimBroker {
       return known;
     }
     if (record > last + 1 || record < last) {
-      return -1; // one that was deposed lacks what came since
+      return -1; // A deposed leader lacks the records written since.
     }
     append(partition, replica, record);
     return replica.log.logEndOffset() - 1;
@@ -343,7 +350,7 @@ final class SimBroker {
     replica.log.highWatermark(
         replica.replicas.highWatermark(
             shown, replica.log.logEndOffset(), SimReplica.LEAST_IN_SYNC, now()));
-    // Of a topic that is to be deleted any replica may be gone already.
+    // Any replica of a topic marked for deletion may already be gone.
     boolean doomed = zooKeeper.deleteRequests.contains(partition.topic());
     for (long offset = shown; offset < replica.log.highWatermark() && !doomed; offset++) {
       zooKeeper.invariants.onCommitted(
@@ -354,7 +361,10 @@ final class SimBroker {
     }
   }
 
-  /** Ask for another ISR, until there is an answer or a decision that makes it pointless. */
+  /**
+   * Sends an ISR change to the controller and retries until it gets a response or the change is
+   * obsolete.
+   */
   private void ask(TopicPartition partition, SimReplica replica, @Nullable IsrChange change) {
     if (change == null || !up || !replica.equals(replicas.get(partition))) {
       return;
@@ -362,7 +372,15 @@ final class SimBroker {
     SimBroker other = all.get(controllerId);
     SimController there = other == null ? null : other.controller;
     int attempt = ++replica.attempts;
-    world.trace("broker " + id + " asks " + controllerId + " for " + change + " with " + replica);
+    world.trace(
+        "broker "
+            + id
+            + " requests from controller "
+            + controllerId
+            + " ISR change "
+            + change
+            + " with "
+            + replica);
     if (there != null && !world.chance(5)) {
       long own = epoch;
       IsrAsk ask =
@@ -400,7 +418,10 @@ final class SimBroker {
     }
   }
 
-  /** Who asks again has closed the connection on which the earlier answer would come. */
+  /**
+   * Handles the controller's response. Responses to earlier attempts are ignored, because a retry
+   * closes the earlier connection.
+   */
   private void answered(
       TopicPartition partition,
       SimReplica replica,
@@ -408,7 +429,7 @@ final class SimBroker {
       int attempt,
       IsrVerdict verdict) {
     if (world.chance(5)) {
-      return; // lost
+      return; // The response is lost.
     }
     int ofRun = run();
     world.later(
@@ -426,9 +447,10 @@ final class SimBroker {
             replica.replicas.onWritten(state.leaderEpoch(), state.isr(), verdict.partitionEpoch());
           } else if (verdict.error() == ErrorCode.INELIGIBLE_REPLICA
               && !replica.replicas.onRefused(change, now())) {
-            replica.attempts++; // this is an answer, if not one to rely on
+            // Cancels the timeout. The response is not conclusive, so retry.
+            replica.attempts++;
             world.later(RETRY_MS, RETRY_MS, () -> askAgain(partition, replica, change));
-          } // else the controller has more to say, or another one has
+          } // Otherwise wait for an update from this or a newer controller.
         });
   }
 
@@ -451,7 +473,7 @@ final class SimBroker {
       boolean doomed = zooKeeper.deleteRequests.contains(partition.topic());
       SimInvariants.check(
           cut.committed() == 0 || doomed || zooKeeper.invariants.recordsLost,
-          partition + ": " + id + " cuts what is committed");
+          partition + ": " + id + " truncates committed records");
       replica.log.truncate(cut.offset());
     }
     sync.onDone();

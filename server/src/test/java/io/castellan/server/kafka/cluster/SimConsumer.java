@@ -11,9 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer of one partition, from its first record on, that reads from the leader or a follower
- * (KIP-392) and asks now and then where the log ends. Like a client's, its view of who leads never
- * goes back to an earlier epoch (KIP-320).
+ * A simulated consumer that reads one partition from the start, from the leader or a follower
+ * (KIP-392), and periodically lists the end offset. Like a real client, it never returns to an
+ * earlier leader epoch (KIP-320).
  */
 final class SimConsumer {
   private static final int POLL_MS = 40;
@@ -28,7 +28,7 @@ final class SimConsumer {
   private int leaderEpoch;
   private long position;
 
-  /** The last answer to where the log ends. */
+  /** The end offset most recently reported by a leader. */
   private long end;
 
   SimConsumer(
@@ -55,7 +55,7 @@ final class SimConsumer {
         1,
         POLL_MS,
         () -> {
-          // Of a topic that is to be deleted, any replica may be gone already.
+          // Any replica of a topic marked for deletion may already be gone.
           if (!zooKeeper.invariants.recordsLost
               && !zooKeeper.deleteRequests.contains(partition.topic())) {
             List<SimBroker> hosts = brokers.values().stream().filter(this::mayAsk).toList();
@@ -86,9 +86,7 @@ final class SimConsumer {
           () -> this + " has read more than the leader " + broker.id + " has");
       Long now = replica.shownEnd(isolation, world.mutation);
       if (now != null) {
-        check(
-            now >= end,
-            () -> this + " was told that the log ends at " + end + ", and then at " + now);
+        check(now >= end, () -> this + " saw the end offset go back from " + end + " to " + now);
         end = now;
       }
     }
@@ -103,10 +101,10 @@ final class SimConsumer {
     }
   }
 
-  /** It has read all that there is for it, and nothing else. */
+  /** Checks that the consumer has read exactly the records visible at its isolation level. */
   void verify(@Nullable SimReplica leader) {
     if (leader == null || !leader.topicId.equals(topicId)) {
-      return; // the topic was deleted
+      return; // The topic was deleted.
     }
     List<Long> wanted =
         leader.log.entries().stream()
@@ -114,7 +112,7 @@ final class SimConsumer {
             .map(ModelLog.Entry::value)
             .filter(record -> isolation.shows(leader.log, record))
             .toList();
-    check(read.equals(wanted), () -> this + " has read " + read + ", and there is " + wanted);
+    check(read.equals(wanted), () -> this + " has read " + read + ", but expected " + wanted);
   }
 
   @Override

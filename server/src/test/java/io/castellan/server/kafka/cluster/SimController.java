@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An elected controller of a simulated cluster: the real decisions, and a model of their shell. */
+/** A simulated controller: the real state machine with a model of its ZooKeeper and network I/O. */
 final class SimController {
   private final SimBroker host;
   private final int epoch;
@@ -129,10 +129,10 @@ final class SimController {
         });
   }
 
-  /** A leader asks for another ISR. */
+  /** Handles a leader's ISR change request. */
   void ask(IsrAsk ask, long brokerEpoch, Consumer<IsrVerdict> done) {
     if (!isActive() || core.brokerEpoch(ask.leader()) != brokerEpoch) {
-      return; // the leader asks again, perhaps somebody else
+      return; // The leader retries, possibly with another controller.
     }
     @Nullable IsrVerdict[] verdict = new IsrVerdict[1];
     perform(core.onIsrAsked(List.of(ask), (asked, given) -> verdict[0] = given));
@@ -187,7 +187,10 @@ final class SimController {
     }
   }
 
-  /** A zombie does not know that it has ended, and says what it has left to say. */
+  /**
+   * Sends a request with retries. A zombie controller does not know that it was replaced and keeps
+   * sending.
+   */
   private void send(int id, long forEpoch, Outbox outbox, Outbox.Word word) {
     SimBroker to = brokers.get(id);
     if (host.run() != run || outboxes.all().get(id) != outbox || to == null) {
@@ -310,11 +313,17 @@ final class SimController {
   private <T> T written(Supplier<T> write) {
     SimInvariants.check(
         zooKeeper.controllerEpoch == epoch,
-        "controller " + epoch + " writes in the time of " + zooKeeper.controllerEpoch);
+        "controller "
+            + epoch
+            + " writes although the controller epoch is "
+            + zooKeeper.controllerEpoch);
     return write.get();
   }
 
-  /** Write under the check of the epoch; when it fails another controller has been elected. */
+  /**
+   * Writes with a check of the controller epoch. If the check fails, another controller was elected
+   * and this one stops.
+   */
   private <T> void fenced(Supplier<T> write, Consumer<T> done) {
     session.ask(
         () ->
@@ -326,7 +335,7 @@ final class SimController {
           if (result.length == 0) {
             end();
           } else if (!ended) {
-            @SuppressWarnings("unchecked") // it is what the write gave
+            @SuppressWarnings("unchecked") // The element is the result of the write.
             T value = (T) result[0];
             done.accept(value);
           }

@@ -9,29 +9,29 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What must hold at every step of a simulated cluster. */
+/** The invariants that must hold at every step of a cluster simulation. */
 final class SimInvariants {
   private final Map<String, Integer> leaders = new HashMap<>();
   private final Map<String, Long> committed = new HashMap<>();
 
-  /** Since the power of all brokers went at once. */
+  /** Set once all brokers have lost power at the same time. */
   boolean recordsLost;
 
-  /** Somebody writes a partition's state. */
+  /** Checks a partition state that is being written. */
   void onState(
       TopicPartition partition,
       TopicZnode.@Nullable Assignment assignment,
       TopicSnapshot.@Nullable VersionedState before,
       PartitionStateZnode state) {
-    check(assignment != null, partition + " has a state and no topic");
-    check(!state.isr().isEmpty(), partition + " is in sync nowhere");
+    check(assignment != null, partition + " has a state but no topic");
+    check(!state.isr().isEmpty(), partition + " has an empty ISR");
     check(new HashSet<>(state.isr()).size() == state.isr().size(), partition + " " + state);
     check(
         assignment == null || assignment.replicas().containsAll(state.isr()),
-        partition + " is in sync at " + state.isr() + ", and assigned to " + assignment);
+        partition + " has ISR " + state.isr() + " outside its assignment " + assignment);
     check(
         state.leader() == PartitionImage.NO_LEADER || state.isr().contains(state.leader()),
-        partition + " is led by one out of sync: " + state);
+        partition + " has a leader outside the ISR: " + state);
     if (before != null) {
       boolean sameLeader = before.state().leader() == state.leader();
       int grown = state.leaderEpoch() - before.state().leaderEpoch();
@@ -42,7 +42,7 @@ final class SimInvariants {
     }
   }
 
-  /** A broker takes a record as the leader. */
+  /** Checks that only one broker appends as leader in each leader epoch. */
   void onAppend(Object partition, int leaderEpoch, int broker) {
     Integer known = leaders.putIfAbsent(partition + "@" + leaderEpoch, broker);
     check(
@@ -51,7 +51,7 @@ final class SimInvariants {
             partition + " has two leaders in epoch " + leaderEpoch + ": " + known + ", " + broker);
   }
 
-  /** A leader shows a record to consumers, or acknowledges it: it stays where it is for good. */
+  /** Checks that a committed record never changes at its offset. */
   void onCommitted(Object partition, long offset, long record, Supplier<String> where) {
     Long known = committed.putIfAbsent(partition + "#" + offset, record);
     check(
@@ -67,7 +67,10 @@ final class SimInvariants {
                 + where.get());
   }
 
-  /** Every replica has lost records: others may take their place, and who has more must cut it. */
+  /**
+   * Forgets the committed records after every replica has lost data. Their offsets may then be
+   * truncated and reused.
+   */
   void forgetRecords() {
     recordsLost = true;
     committed.clear();

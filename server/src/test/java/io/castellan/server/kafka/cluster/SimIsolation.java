@@ -3,21 +3,24 @@ package io.castellan.server.kafka.cluster;
 import io.castellan.server.kafka.replica.ModelLog;
 import java.util.List;
 
-/** What a simulated consumer wants to see. */
+/** The isolation level of a simulated consumer. */
 enum SimIsolation {
-  /** All that is committed to the log. */
+  /** Reads all records below the high watermark. */
   READ_UNCOMMITTED,
-  /** Of transactions only those that have been committed themselves. */
+  /** Reads transactional records only if their transaction committed. */
   READ_COMMITTED;
 
-  /** Up to where, exclusively, a replica lets a consumer read. */
+  /** Returns the exclusive offset up to which a consumer may read. */
   long limit(ModelLog log, SimMutation mutation) {
     return this == READ_UNCOMMITTED || mutation == SimMutation.READS_OPEN_TRANSACTIONS
         ? log.highWatermark()
         : lastStableOffset(log);
   }
 
-  /** Where the first transaction begins whose end is not committed to the log yet. */
+  /**
+   * Returns the first offset of the earliest transaction whose marker is not below the high
+   * watermark.
+   */
   private static long lastStableOffset(ModelLog log) {
     long open = -1;
     for (int offset = 0; offset < log.highWatermark(); offset++) {
@@ -31,7 +34,7 @@ enum SimIsolation {
     return open < 0 ? log.highWatermark() : open;
   }
 
-  /** Whether a record that may be read is handed to the application. */
+  /** Returns whether a fetched record is delivered to the application. */
   boolean shows(ModelLog log, long record) {
     return !SimProducer.isMarker(record)
         && (this == READ_UNCOMMITTED || !isAborted(log.entries(), record));

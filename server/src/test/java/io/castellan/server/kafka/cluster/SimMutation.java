@@ -1,27 +1,27 @@
 package io.castellan.server.kafka.cluster;
 
-/** A way to leave out, on purpose, something that keeps a cluster safe. */
+/** A safeguard that is disabled on purpose, to check that the simulation detects the result. */
 enum SimMutation {
-  /** Everything is as it should be. */
+  /** All safeguards are enabled. */
   NONE,
-  /** A controller's writes do not depend on its epoch. */
+  /** Controller writes are not fenced by the controller epoch. */
   WRITES_AFTER_ITS_TIME,
-  /** Replicas are told of a decision before it stands in ZooKeeper. */
+  /** Replicas are notified of a state before it is stored in ZooKeeper. */
   TELLS_BEFORE_IT_STANDS,
-  /** Brokers listen to controllers that have been replaced. */
+  /** Brokers accept requests from controllers that have been replaced. */
   LISTENS_TO_FORMER_CONTROLLERS,
-  /** The high watermark does not wait for a replica that may be in sync already (KIP-497). */
+  /** The high watermark ignores a replica whose addition to the ISR is pending (KIP-497). */
   FORGETS_WHAT_IT_ASKED_FOR,
-  /** A replica may lead that is not in sync. */
+  /** A replica outside the ISR may be elected leader. */
   LETS_ANYBODY_LEAD,
-  /** A follower keeps what its new leader does not have. */
+  /** A follower keeps records that its new leader does not have. */
   DOES_NOT_TRUNCATE,
-  /** A broker whose machine went down does not say so (KIP-966). */
+  /** A broker does not report its unclean shutdown (KIP-966). */
   HIDES_LOST_POWER,
-  /** A leader takes a record again that it has already. */
+  /** A leader appends a duplicate of a retried record. */
   FORGETS_SEQUENCES,
-  /** A new leader says where the log ends before it knows what earlier ones said (KIP-207). */
+  /** A new leader reports the end offset before its high watermark has caught up (KIP-207). */
   TELLS_THE_END_TOO_SOON,
-  /** A consumer is given transactions before they have ended. */
+  /** A read_committed consumer gets records of open transactions. */
   READS_OPEN_TRANSACTIONS
 }

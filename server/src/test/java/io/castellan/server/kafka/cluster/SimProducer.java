@@ -9,14 +9,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer of one partition, with acks=all and one record on its way at a time. It
- * sends whatever it has got no answer for again, to whoever says that he leads. Some records after
- * one another are a transaction, of which the last is the marker that ends it.
+ * A simulated idempotent producer for one partition, with acks=all and one record in flight. It
+ * resends an unacknowledged record to any broker that claims to be the leader. Consecutive records
+ * form a transaction, whose last record is its marker.
  */
 final class SimProducer {
   private static final int TIMEOUT_MS = 60;
 
-  /** Records of other producers are larger. */
+  /** Records of other producers have larger values. */
   private static final long MOST = 1_000_000;
 
   private static final int TRANSACTION = 5;
@@ -37,7 +37,7 @@ final class SimProducer {
     send();
   }
 
-  /** A record of a producer that does not number them. */
+  /** Returns a record value for a producer that is not idempotent. */
   static long withoutNumber(int broker, long count) {
     return MOST * broker + count;
   }
@@ -50,7 +50,7 @@ final class SimProducer {
     return isNumbered(record) && record % TRANSACTION == 0;
   }
 
-  /** The marker that ends a record's transaction. */
+  /** Returns the marker that ends a record's transaction. */
   static long markerOf(long record) {
     return (record + TRANSACTION - 1) / TRANSACTION * TRANSACTION;
   }
@@ -92,7 +92,7 @@ final class SimProducer {
     }
   }
 
-  /** The broker answers when the high watermark has passed the record. */
+  /** Acknowledges the record once the high watermark has passed it. */
   private void await(
       SimBroker broker, SimReplica replica, int leaderEpoch, long offset, int attempt) {
     if (attempt != attempts || !broker.up || replica.leaderEpoch != leaderEpoch) {
@@ -113,10 +113,13 @@ final class SimProducer {
     }
   }
 
-  /** Each of its records is there once, in order, and none that was acknowledged is missing. */
+  /**
+   * Checks that each record is in the log once and in order, and that no acknowledged record is
+   * missing.
+   */
   void verify(@Nullable SimReplica leader) {
     if (leader == null || !leader.topicId.equals(topicId)) {
-      return; // the topic was deleted
+      return; // The topic was deleted.
     }
     List<Long> mine =
         leader.log.entries().stream()
@@ -124,12 +127,14 @@ final class SimProducer {
             .filter(SimProducer::isNumbered)
             .toList();
     for (int i = 0; i < mine.size(); i++) {
-      check(mine.get(i) == i + 1, partition + " has not each record once and in order: " + mine);
+      check(
+          mine.get(i) == i + 1,
+          partition + " has duplicate, missing or reordered records: " + mine);
     }
     check(
         mine.size() >= acknowledged,
         partition
-            + " lacks records that were acknowledged: "
+            + " lost acknowledged records, keeping only "
             + mine.size()
             + " of "
             + acknowledged);

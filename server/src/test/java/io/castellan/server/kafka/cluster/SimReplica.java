@@ -10,11 +10,11 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a simulated broker: the real rules of leaders and followers, over a log in memory.
- * That outlives a crash, and a loss of power as far as it has been flushed.
+ * A replica on a simulated broker: the real leader and follower logic over an in-memory log. The
+ * log survives a crash, and its flushed part survives a power loss.
  */
 final class SimReplica {
-  /** {@code min.insync.replicas} of all topics. */
+  /** The {@code min.insync.replicas} of all topics. */
   static final int LEAST_IN_SYNC = 2;
 
   private static final int LAG_LIMIT_MS = 120;
@@ -25,18 +25,20 @@ final class SimReplica {
   int leader = PartitionImage.NO_LEADER;
   int leaderEpoch = -1;
 
-  /** The way along the leader's log; null while this broker leads, or nobody does. */
+  /**
+   * The follower's fetch and truncation state, or null if this replica is not following a leader.
+   */
   @Nullable FollowerSync sync;
 
-  /** When a fetch that has not been answered is given up. */
+  /** The time at which an outstanding fetch times out. */
   long fetchingUntilMs;
 
-  /** How often another ISR has been asked for. */
+  /** The number of ISR change requests sent. */
   int attempts;
 
   private long flushed;
 
-  /** Where the log ended when this broker began to lead. */
+  /** The log end offset when this replica became leader. */
   private long startOffset;
 
   SimReplica(int self, Uuid topicId) {
@@ -48,21 +50,21 @@ final class SimReplica {
     flushed = log.logEndOffset();
   }
 
-  /** The process is gone; the log stays, and an older high watermark. */
+  /** Simulates a process crash, which keeps the log and an older high watermark. */
   void onCrash(Random random) {
     log.highWatermark(random.nextInt((int) log.highWatermark() + 1));
     stop();
     leaderEpoch = -1;
   }
 
-  /** The machine is gone, and with it some of what the disk had not got. */
+  /** Simulates a power loss, which also drops a random part of the unflushed records. */
   void onPowerLoss(Random random) {
     onCrash(random);
     flushed = Math.min(flushed, log.logEndOffset());
     log.truncate(flushed + random.nextInt((int) (log.logEndOffset() - flushed) + 1));
   }
 
-  /** Neither lead nor follow. */
+  /** Stops leading or following. */
   void stop() {
     leader = PartitionImage.NO_LEADER;
     sync = null;
@@ -94,8 +96,8 @@ final class SimReplica {
   }
 
   /**
-   * Where a leader says that the log ends; null while it cannot tell, for earlier leaders may have
-   * named a later offset (KIP-207).
+   * Returns the end offset that the leader reports, or null while an earlier leader may have
+   * reported a higher one (KIP-207).
    */
   @Nullable Long shownEnd(SimIsolation isolation, SimMutation mutation) {
     return log.highWatermark() < startOffset && mutation != SimMutation.TELLS_THE_END_TOO_SOON
@@ -103,11 +105,10 @@ final class SimReplica {
         : isolation.limit(log, mutation);
   }
 
-  /** For the message of a failure. */
   @Override
   public String toString() {
     return String.format(
-        "[leader=%d epoch=%d version=%d isr=%s asked=%s end=%d hw=%d]",
+        "[leader=%d epoch=%d version=%d isr=%s pendingIsr=%s end=%d hw=%d]",
         leader,
         leaderEpoch,
         replicas.partitionEpoch(),

@@ -4,14 +4,17 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Time and chance of a simulation: one thread, and every event at the moment that a seed gives. */
+/**
+ * The clock, event queue and randomness of a single-threaded simulation. The seed determines when
+ * every event happens.
+ */
 final class SimWorld {
   private static final @Nullable String TRACE = System.getProperty("castellan.simulation.trace");
 
   final Random random;
   final SimMutation mutation;
 
-  /** Nobody produces any more. */
+  /** Set when producers stop sending. */
   boolean quiet;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
@@ -33,7 +36,7 @@ final class SimWorld {
   }
 
   /**
-   * Note what happens, for who looks into a seed with {@code -Dcastellan.simulation.trace=TEXT}.
+   * Prints an event if it contains the text given with {@code -Dcastellan.simulation.trace=TEXT}.
    */
   void trace(Object what) {
     if (TRACE != null && what.toString().contains(TRACE)) {
@@ -45,7 +48,7 @@ final class SimWorld {
     return nowMs;
   }
 
-  /** Let something happen after a while of {@code least} to {@code most} milliseconds. */
+  /** Schedules a task after a random delay within the given range. */
   void later(int least, int most, Runnable task) {
     at(nowMs + least + random.nextInt(most - least + 1), task);
   }
@@ -58,7 +61,7 @@ final class SimWorld {
     return random.nextInt(100) < inHundred;
   }
 
-  /** Run until a moment. */
+  /** Runs all events up to the given time. */
   void runUntil(long untilMs) {
     while (!events.isEmpty() && events.peek().atMs() <= untilMs) {
       Event next = events.remove();
@@ -68,7 +71,7 @@ final class SimWorld {
     nowMs = untilMs;
   }
 
-  /** A way on which nothing overtakes. */
+  /** A channel with random delays that preserves message order. */
   final class Way {
     private final int mostMs;
     private long lastMs;

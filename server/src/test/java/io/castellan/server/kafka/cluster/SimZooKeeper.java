@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** What brokers and controllers keep in ZooKeeper, and the sessions by which they reach it. */
+/** A simulated ZooKeeper with the state that brokers and controllers store, and their sessions. */
 final class SimZooKeeper {
   final SimWorld world;
   final SimInvariants invariants;
@@ -38,13 +38,17 @@ final class SimZooKeeper {
   }
 
   /**
-   * Tell everyone that watches that something has changed: a topic's name, or a word for a list.
+   * Notifies all watchers of a change. The event is a topic name or the name of a collection such
+   * as "brokers".
    */
   void changed(Object what) {
     List.copyOf(watchers).forEach(watcher -> watcher.accept(what));
   }
 
-  /** A client's session: requests and answers keep their order, and end with it. */
+  /**
+   * A client session. Requests and responses stay in order, and requests are dropped once it
+   * expires.
+   */
   final class Session {
     private final SimWorld.Way there = world.new Way(8);
     private final SimWorld.Way back = world.new Way(8);
@@ -69,7 +73,8 @@ final class SimZooKeeper {
             if (!expired) {
               T result = atZooKeeper.get();
               back.send(
-                  () -> answer.accept(result)); // one on its way arrives after the expiry, too
+                  // A response in flight is delivered even after expiry.
+                  () -> answer.accept(result));
             }
           });
     }
@@ -80,7 +85,7 @@ final class SimZooKeeper {
     }
   }
 
-  /** Register; the answer is the broker's epoch. */
+  /** Registers a broker and returns its epoch. */
   long register(int id, boolean mayLackRecords) {
     long epoch = nextZxid();
     brokers.put(id, new BrokerImage(id, epoch, List.of(), null, mayLackRecords, 1));
@@ -88,7 +93,7 @@ final class SimZooKeeper {
     return epoch;
   }
 
-  /** A broker that is registered lacks nothing any more that others have. */
+  /** Clears the possible-data-loss flag in a broker's registration. */
   void trust(int id, long epoch) {
     BrokerImage there = brokers.get(id);
     if (there != null && there.epoch() == epoch) {
@@ -109,13 +114,13 @@ final class SimZooKeeper {
     }
   }
 
-  /** Somebody deletes the controller's node, as operators do who want another one. */
+  /** Deletes the controller znode, as an operator does to force an election. */
   void dismissController() {
     controller = -1;
     changed("controller");
   }
 
-  /** The new epoch, or -1 when somebody else is the controller. */
+  /** Returns the new controller epoch, or -1 if the broker lost the election. */
   int elect(int id, long epoch) {
     BrokerImage there = brokers.get(id);
     if (controller >= 0 || there == null || there.epoch() != epoch) {
@@ -127,7 +132,10 @@ final class SimZooKeeper {
     return ++controllerEpoch;
   }
 
-  /** Several conditional writes, or none: the new versions; empty when one does not fit. */
+  /**
+   * Applies conditional writes atomically. Returns the new versions, or an empty map on a version
+   * conflict.
+   */
   Map<TopicPartition, Integer> write(List<ControllerWrite.SetState> sets) {
     for (ControllerWrite.SetState set : sets) {
       TopicSnapshot.VersionedState there = states.get(set.topicPartition());
@@ -172,7 +180,7 @@ final class SimZooKeeper {
     return version + 1;
   }
 
-  /** Whether there was none of that name. */
+  /** Creates a topic and returns true, or returns false if it exists. */
   boolean createTopic(String name, TopicZnode znode) {
     if (topics.putIfAbsent(name, new TopicSnapshot(name, znode, 0, Map.of())) != null) {
       return false;
@@ -183,7 +191,7 @@ final class SimZooKeeper {
   }
 
   void deleteTopic(String name) {
-    world.trace("topic " + name + " is gone");
+    world.trace("topic " + name + " is deleted");
     topics.remove(name);
     states.keySet().removeIf(partition -> partition.topic().equals(name));
     deleteRequests.remove(name);

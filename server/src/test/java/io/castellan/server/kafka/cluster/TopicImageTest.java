@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A topic finds its partitions. */
+/** Tests partition lookup in a topic image. */
 final class TopicImageTest {
   @Test
-  void findsPartitionsAmongGaps() {
+  void findsPartitionsWhenIndexesHaveGaps() {
     List<PartitionImage> partitions =
         Stream.of(0, 1, 4, 5, 9)
             .map(number -> new PartitionImage(number, 1, 0, List.of(1), List.of(1), 0, List.of()))
