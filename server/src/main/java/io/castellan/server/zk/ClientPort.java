@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port for clients, which a reconfiguration may move while clients are connected: they stay.
- * Moved by the admin lane; whoever starts the server opens and closes it.
+ * A client port that a dynamic reconfiguration can move to another address without dropping
+ * established connections. The admin lane rebinds it; the thread that starts the server opens and
+ * closes it.
  */
 final class ClientPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClientPort.class);
@@ -21,7 +22,7 @@ final class ClientPort implements AutoCloseable {
   private final Listener.Settings settings;
   private final ChannelHandler connections;
 
-  /** The one that listens is the last. */
+  /** Every listener bound so far. Only the last one accepts connections. */
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
   private volatile InetSocketAddress address;
@@ -43,7 +44,7 @@ final class ClientPort implements AutoCloseable {
   private void open(InetSocketAddress where) throws IOException {
     listeners.add(Listener.bind(transport, where, settings, connections));
     if (closed) {
-      close(); // it was too late
+      close(); // close() was called while the port was being bound
     }
   }
 
@@ -51,28 +52,32 @@ final class ClientPort implements AutoCloseable {
     return listeners.get(listeners.size() - 1);
   }
 
-  /** Where it is, with the port that was chosen. */
+  /** Returns the bound address, including the actual port if port 0 was configured. */
   InetSocketAddress address() {
     return listening().address();
   }
 
-  /** Listens elsewhere; where it was, if that cannot be. */
+  /** Binds to the new address, or falls back to the previous address if that fails. */
   void moveTo(InetSocketAddress next) {
     InetSocketAddress before = address;
     if (next.equals(before) || next.equals(address())) {
       return;
     }
-    listening().stopListening(); // first, since both may be the same port of another interface
+    listening().stopListening(); // unbind first: both addresses may use the same port
     try {
       open(next);
       address = next;
-      log.info("clients connect elsewhere from now on address={}", address());
+      log.info("Client port moved after reconfiguration address={}", address());
     } catch (IOException e) {
-      log.error("clients connect where they did, {}", e.getMessage());
+      log.error(
+          "Failed to move the client port, rebinding to the previous address: {}", e.getMessage());
       try {
         open(before);
       } catch (IOException lost) {
-        log.error("no port for clients any more, {}", lost.getMessage());
+        log.error(
+            "Failed to rebind the client port, so it accepts no new connections; free the port and"
+                + " restart the server: {}",
+            lost.getMessage());
       }
     }
   }

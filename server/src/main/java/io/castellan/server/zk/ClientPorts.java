@@ -8,12 +8,12 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TCP ports for clients, of which there is at least one.
+ * The TCP client ports. At least one is configured.
  *
- * @param plain the address of {@code clientPort}; null for none
- * @param plainTls TLS beside plain text there; null for none
- * @param secure the address of {@code secureClientPort}; null for none
- * @param secureTls its TLS
+ * @param plain the address of {@code clientPort}, or null if it is not set
+ * @param plainTls TLS on the plaintext port (port unification), or null if that is disabled
+ * @param secure the address of {@code secureClientPort}, or null if it is not set
+ * @param secureTls the TLS configuration of the secure port
  */
 record ClientPorts(
     @Nullable InetSocketAddress plain,
@@ -21,7 +21,7 @@ record ClientPorts(
     @Nullable InetSocketAddress secure,
     @Nullable TlsPort secureTls) {
 
-  /** As a configuration says; reads the key stores. */
+  /** Returns the ports configured in zoo.cfg. Loads the key stores. */
   static ClientPorts of(ZooCfg config) {
     ZooTls settings = config.tls();
     Tls tls = settings.isServed() ? Tls.open(settings.clients()) : null;
@@ -35,9 +35,9 @@ record ClientPorts(
   }
 
   /**
-   * An address to listen on.
+   * Returns a bind address.
    *
-   * @param host empty for all interfaces
+   * @param host the host to bind to, or empty for all interfaces
    */
   static InetSocketAddress address(String host, int port) {
     return host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port);

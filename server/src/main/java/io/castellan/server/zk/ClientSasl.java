@@ -29,21 +29,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this server's clients prove who they are by SASL, and one connection's exchange ({@link
- * Exchange}). Immutable; for any thread.
+ * Authenticates ZooKeeper clients with SASL. Immutable and thread-safe; each connection has its own
+ * {@link Exchange}.
  *
- * <p>An exchange runs on the event loop of its connection: it computes hashes, or decrypts a
- * ticket, and reads no more than a keytab.
+ * <p>An exchange runs on its connection's event loop. It only computes hashes or decrypts a
+ * Kerberos ticket, and reads no file other than a keytab.
  */
 final class ClientSasl {
   private static final Logger log = LoggerFactory.getLogger(ClientSasl.class);
 
-  /** The names that stock ZooKeeper's clients and servers hash with a password. */
+  /**
+   * The protocol and server name that Apache ZooKeeper's clients and servers use for DIGEST-MD5.
+   */
   private static final String PROTOCOL = "zookeeper";
 
   private static final String SERVER_NAME = "zk-sasl-md5";
 
-  /** Stock's own module; it is only the place of its options, and holds no code that we need. */
+  /** Apache ZooKeeper's login module. Only its JAAS options are read; the class is never loaded. */
   private static final String DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
   private static final String SUPER = "super";
@@ -61,11 +63,12 @@ final class ClientSasl {
   }
 
   /**
-   * Sets SASL up as the configuration says: with GSSAPI or with DIGEST-MD5, as the server's section
-   * of the JAAS file has a Kerberos login or users; without it when there is no such section.
+   * Sets up SASL from the server's JAAS section: GSSAPI if the section has a Kerberos login,
+   * DIGEST-MD5 if it lists users, and no SASL if the section does not exist.
    *
-   * @throws IOException when the file cannot be read, or the login fails
-   * @throws ConfigException when the section was asked for and is not there, or cannot be served
+   * @throws IOException if the JAAS file cannot be read or the login fails
+   * @throws ConfigException if an explicitly named section is missing, or the section has no
+   *     supported login module
    */
   static ClientSasl open(ZooAuth auth) throws IOException {
     ZooSasl sasl = auth.sasl();
@@ -73,18 +76,22 @@ final class ClientSasl {
     if (section == null) {
       if (sasl.sectionNamed()) {
         throw new ConfigException(
-            "zookeeper.sasl.serverconfig: "
+            "zookeeper.sasl.serverconfig names the JAAS section "
                 + sasl.section()
-                + " (expected: a section of "
+                + ", but "
                 + (sasl.jaasFile() == null
-                    ? "a JAAS file, and java.security.auth.login.config names none"
-                    : sasl.jaasFile())
-                + ")");
+                    ? "java.security.auth.login.config is not set. Set it to a JAAS file that has"
+                          + " this section"
+                    : sasl.jaasFile()
+                        + " has no such section. Add the section or correct the name"));
       }
       return new ClientSasl(null, auth);
     }
     SaslMechanism mechanism = mechanism(section, sasl);
-    log.info("sasl {} from section {}", mechanism.name(), section.name());
+    log.info(
+        "Configured SASL authentication for ZooKeeper clients mechanism={} jaasSection={}",
+        mechanism.name(),
+        section.name());
     return new ClientSasl(mechanism, auth);
   }
 
@@ -103,13 +110,13 @@ final class ClientSasl {
           : new DigestMd5(PROTOCOL, SERVER_NAME, users, naming);
     }
     throw new ConfigException(
-        "section "
+        "JAAS section "
             + section
-            + " (expected: "
+            + " has no supported login module. Use "
             + Gssapi.LOGIN_MODULE
             + " or "
             + DIGEST_MODULE
-            + "; other modules cannot be loaded)");
+            + "; other modules cannot be loaded");
   }
 
   private static UnaryOperator<String> naming(ZooSasl sasl) {
@@ -117,12 +124,16 @@ final class ClientSasl {
     try {
       rules = ShortNames.parse(sasl.authToLocal(), defaultRealm());
     } catch (IllegalArgumentException e) {
-      throw new ConfigException("zookeeper.security.auth_to_local: " + e.getMessage());
+      throw new ConfigException(
+          "Invalid rule in zookeeper.security.auth_to_local: " + e.getMessage());
     }
     return text -> name(text, rules, sasl);
   }
 
-  /** The name that goes into identities: short, and then what is not to be cut. */
+  /**
+   * Maps a principal to the name used in its {@code sasl} id: the auth_to_local short name,
+   * followed by the host and realm unless they are configured to be removed.
+   */
   private static String name(String text, ShortNames rules, ZooSasl sasl) {
     KerberosName principal = KerberosName.parse(text);
     String shortName = rules.of(principal);
@@ -136,7 +147,10 @@ final class ClientSasl {
         .toString();
   }
 
-  /** The realm of krb5.conf, which the JDK adds to a name that has none. */
+  /**
+   * Returns the default realm from krb5.conf, which the JDK appends to a principal that has no
+   * realm.
+   */
   private static String defaultRealm() {
     try {
       return new KerberosPrincipal("any").getRealm();
@@ -145,25 +159,25 @@ final class ClientSasl {
     }
   }
 
-  /** What stands for DIGEST-MD5 in FIPS mode: every exchange fails, as with stock. */
+  /** Replaces DIGEST-MD5 in FIPS mode. Every exchange fails, as in Apache ZooKeeper. */
   private record SwitchedOff() implements SaslMechanism {
     @Override
     public String name() {
-      return "off: DIGEST-MD5 is excluded by zookeeper.fips-mode";
+      return "none (DIGEST-MD5 is disabled by zookeeper.fips-mode)";
     }
 
     @Override
     public SaslExchange begin() throws SaslException {
-      throw new SaslException("DIGEST-MD5 is excluded by zookeeper.fips-mode");
+      throw new SaslException("DIGEST-MD5 is disabled by zookeeper.fips-mode");
     }
   }
 
-  /** The exchange of a new connection. */
+  /** Creates the SASL exchange for a new connection. */
   Exchange begin() {
     return new Exchange();
   }
 
-  /** One connection's exchange. Owned by its event loop. */
+  /** The SASL exchange of one connection. Owned by the connection's event loop. */
   final class Exchange {
     private @Nullable SaslExchange exchange;
 
@@ -177,8 +191,11 @@ final class ClientSasl {
         throw JuteException.of("SASL token length", -1, ">= 0");
       }
       if (mechanism == null) {
-        // As stock: the client finds out by itself that there is nothing in the answer.
-        log.warn("sasl token ignored, no JAAS section for this server client={}", peer);
+        // Apache ZooKeeper also sends a null token and leaves the client to detect the failure.
+        log.warn(
+            "Ignoring SASL token because the server has no JAAS section; check"
+                + " java.security.auth.login.config client={}",
+            peer);
         return SaslStep.answered(null, List.of());
       }
       try {
@@ -205,15 +222,22 @@ final class ClientSasl {
 
     private SaslStep failed(Exception e, String peer) {
       if (keepsFailedClients) {
-        log.warn("sasl failed, {}; the connection stays client={}", e.getMessage(), peer);
+        log.warn(
+            "SASL authentication failed, keeping the connection open because allowSaslFailedClients"
+                + " is set: {} client={}",
+            e.getMessage(),
+            peer);
         return SaslStep.answered(null, List.of());
       }
-      log.warn("connection closed, sasl failed, {} client={}", e.getMessage(), peer);
+      log.warn(
+          "Closing connection because SASL authentication failed: {} client={}",
+          e.getMessage(),
+          peer);
       return SaslStep.failed(
           required ? KeeperError.SESSION_CLOSED_REQUIRE_SASL_AUTH : KeeperError.AUTH_FAILED);
     }
 
-    /** The connection is gone. */
+    /** Releases the exchange's resources after the connection has closed. */
     void close() {
       if (exchange != null) {
         exchange.close();

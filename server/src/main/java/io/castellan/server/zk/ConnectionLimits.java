@@ -4,41 +4,43 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** How many connections there may be, in all and from one address. For any thread. */
+/** Limits the number of client connections, in total and per IP address. Thread-safe. */
 final class ConnectionLimits {
   private final int maxPerAddress;
   private final int max;
   private final ConcurrentHashMap<String, Integer> byAddress = new ConcurrentHashMap<>();
   private final AtomicInteger all = new AtomicInteger();
 
-  /**
-   * @param maxPerAddress 0 for no limit
-   * @param max 0 for no limit
-   */
+  /** Creates the limits. A limit of 0 means unlimited. */
   ConnectionLimits(int maxPerAddress, int max) {
     this.maxPerAddress = maxPerAddress;
     this.max = max;
   }
 
   /**
-   * Count a connection.
+   * Counts a new connection against the limits.
    *
-   * @return null, or why it must be closed; it has not been counted then
+   * @return null if the connection is accepted; otherwise the reason for rejecting it, in which
+   *     case it is not counted
    */
   @Nullable String enter(String address) {
     if (all.incrementAndGet() > max && max > 0) {
       all.decrementAndGet();
-      return "too many connections, " + max + " (zookeeper.maxCnxns)";
+      return "too many connections, the limit is " + max + " (zookeeper.maxCnxns)";
     }
     int here = byAddress.merge(address, 1, Integer::sum);
     if (here > maxPerAddress && maxPerAddress > 0) {
       leave(address);
-      return "too many connections from " + address + ", " + maxPerAddress + " (maxClientCnxns)";
+      return "too many connections from "
+          + address
+          + ", the limit is "
+          + maxPerAddress
+          + " (maxClientCnxns)";
     }
     return null;
   }
 
-  /** A counted connection is gone. */
+  /** Releases the slot of an accepted connection that has closed. */
   void leave(String address) {
     all.decrementAndGet();
     byAddress.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);

@@ -6,12 +6,13 @@ import io.netty.channel.EventLoop;
 import org.jctools.queues.MpscUnboundedArrayQueue;
 
 /**
- * Holds connections back while the server has more unanswered requests, or bytes of them, than it
- * may have in all: each is read on when it has its own answers, or when the server has caught up.
- * So clients that wait for nothing keep their sessions, however long others wait.
+ * Applies backpressure when the number or total size of outstanding requests exceeds the
+ * server-wide limit. A paused connection resumes reading once its own requests have completed or
+ * the server has caught up, so clients with no outstanding requests can still ping and keep their
+ * sessions.
  */
 final class FlowControl {
-  /** What unanswered requests may hold in memory; a request alone may be longer. */
+  /** Limit on the memory held by outstanding requests. A single request may exceed it. */
   private static final long MAX_BYTES = 64L * 1024 * 1024;
 
   private static final int CHUNK = 64;
@@ -23,14 +24,19 @@ final class FlowControl {
   private record Held(ReplyQueue queue, EventLoop loop) {}
 
   /**
-   * @param maxCount {@code zookeeper.globalOutstandingLimit}
+   * Creates the limiter.
+   *
+   * @param maxCount the value of {@code zookeeper.globalOutstandingLimit}
    */
   FlowControl(Outstanding outstanding, int maxCount) {
     this.outstanding = outstanding;
     this.maxCount = maxCount;
   }
 
-  /** A connection has sent requests that are on their way to the lane. On its event loop. */
+  /**
+   * Counts requests that a connection is submitting to the ensemble lane, and pauses the connection
+   * if a limit is exceeded. Called on the connection's event loop.
+   */
   void onAdmitted(ReplyQueue queue, EventLoop loop, int count, long bytes) {
     outstanding.onAdmitted(count, bytes);
     if (isOver() && !queue.isHeldBack()) {
@@ -39,12 +45,18 @@ final class FlowControl {
     }
   }
 
-  /** Takes a request in, unless it is too much beside the large ones. On its event loop. */
+  /**
+   * Admits a request unless it would exceed the memory limit for large requests. Called on the
+   * connection's event loop.
+   */
   boolean tryAdmit(int bytes) {
     return outstanding.tryAdmit(bytes);
   }
 
-  /** The ensemble lane has answered what it could. */
+  /**
+   * Resumes paused connections while the server is within its limits. Called when the ensemble lane
+   * has drained its queue.
+   */
   void onDrained() {
     while (!held.isEmpty() && !isOver()) {
       Held next = held.poll();

@@ -13,15 +13,18 @@ import io.castellan.server.zk.store.MembershipFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** From zoo.cfg to what a member works with. */
+/** Builds the settings of a quorum peer from zoo.cfg. */
 final class MemberConfig {
   /**
-   * The longest packet: as long as the longest transaction that a log may hold, for whatever one
-   * server has logged the others must be able to take.
+   * Maximum size of a quorum packet. It equals the largest transaction that a log may hold, because
+   * every server must be able to receive whatever another server has logged.
    */
   private static final int MAX_PACKET_BYTES = 1 << 30;
 
-  /** A heartbeat's answer names all sessions that were heard from: a million and more. */
+  /**
+   * Lower bound for the learner packet limit. A learner's PING response lists every active session,
+   * and there may be more than a million.
+   */
   private static final int LEAST_LEARNER_BYTES = 16 << 20;
 
   private MemberConfig() {}
@@ -53,7 +56,10 @@ final class MemberConfig {
         learnerPacketBytes(config.limits().maxRequestBytes()));
   }
 
-  /** A request is longer on its way, by who has asked. */
+  /**
+   * Returns the size limit for packets from learners. A forwarded request is larger than the
+   * original because it also carries the client's auth ids.
+   */
   private static int learnerPacketBytes(int maxRequestBytes) {
     return (int) Math.min(MAX_PACKET_BYTES, Math.max(LEAST_LEARNER_BYTES, 2L * maxRequestBytes));
   }
@@ -65,7 +71,8 @@ final class MemberConfig {
     }
     MembershipFiles files = new MembershipFiles(file, config.disk().dataDir());
     if (config.settings().text("dynamicConfigFile") == null) {
-      files.backUp(); // it is the operator's own yet
+      // back up the operator's static config file before it is first rewritten
+      files.backUp();
     }
     return files;
   }

@@ -11,7 +11,7 @@ import io.castellan.server.zk.auth.X509Scheme;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The authentication schemes that a configuration asks for. */
+/** Creates the authentication schemes that the configuration enables. */
 final class Schemes {
   private Schemes() {}
 

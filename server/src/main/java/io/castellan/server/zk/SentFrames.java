@@ -3,8 +3,8 @@ package io.castellan.server.zk;
 import io.castellan.server.zk.metrics.ConnectionMetrics;
 
 /**
- * Counts what one connection sends, and tells the server's metrics once for each buffer. Owned by
- * the connection's event loop.
+ * Accumulates the sizes of the frames that one connection sends, and updates the server's metrics
+ * once per buffer. Owned by the connection's event loop.
  */
 final class SentFrames {
   private static final int LENGTH_BYTES = 4;
@@ -20,7 +20,7 @@ final class SentFrames {
     this.metrics = metrics;
   }
 
-  /** A frame of so many bytes, its length before it included, was written to the buffer. */
+  /** Records a frame that was written to the buffer. The size includes the length prefix. */
   void add(boolean event, int bytes) {
     if (event) {
       eventBytes += bytes;
@@ -32,7 +32,10 @@ final class SentFrames {
     maxAnswer = Math.max(maxAnswer, lastAnswer);
   }
 
-  /** The buffer goes out. */
+  /**
+   * Adds the accumulated sizes to the server's metrics and resets them. Called when the buffer is
+   * sent.
+   */
   void publish() {
     metrics.onSent(answerBytes, eventBytes);
     if (answerBytes > 0) {

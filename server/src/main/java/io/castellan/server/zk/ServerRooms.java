@@ -10,17 +10,18 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * What every connection of a server works with.
+ * The components and limits shared by all client connections of a server.
  *
  * @param lane the ensemble lane
- * @param clients owned by that lane
- * @param pushes carries events, a few connections at a time, for each event loop; the lane releases
- *     them when it has drained its queue
- * @param words answers four-letter words
- * @param maxLengthBytes the longest string or byte array in a request
- * @param sessionlessTimeoutMs how long a connection may stay without a first frame
- * @param offersTls whether clients that do without TLS are counted
- * @param maxHandshakes how many handshakes of TLS may be under way; 0 for no limit
+ * @param clients the connected clients, owned by the ensemble lane
+ * @param pushes one executor per event loop that delivers watch events to a few connections at a
+ *     time; the lane releases them after draining its queue
+ * @param words handles four-letter words
+ * @param maxLengthBytes the maximum length of a string or byte array in a request
+ * @param sessionlessTimeoutMs how long a connection may stay open without sending its first frame
+ * @param offersTls whether TLS is offered, in which case plaintext connections are counted in the
+ *     metrics
+ * @param maxHandshakes the maximum number of concurrent TLS handshakes, or 0 for no limit
  */
 record ServerRooms(
     Lane lane,

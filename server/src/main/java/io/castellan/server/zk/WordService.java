@@ -4,11 +4,14 @@ import io.castellan.server.net.Reply;
 import io.castellan.zk.protocol.net.FourLetterWord;
 import io.netty.channel.Channel;
 
-/** Answers four-letter words. */
+/** Handles four-letter words received on a client port. */
 interface WordService {
-  /** Answer, and close the connection after it. On the connection's event loop. */
+  /**
+   * Sends the command's output and then closes the connection. Called on the connection's event
+   * loop.
+   */
   void answer(FourLetterWord word, Channel channel, Reply reply);
 
-  /** Answer {@code stmk}, likewise. */
+  /** Handles {@code stmk} and then closes the connection. Called on the connection's event loop. */
   void setTraceMask(long mask, Channel channel, Reply reply);
 }

@@ -9,11 +9,11 @@ import io.netty.channel.Channel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the text of a four-letter word and closes the connection. */
+/** Sends the output of a four-letter word and closes the connection. */
 final class WordsOverTcp implements WordService {
   private @Nullable FourLetterWords words;
 
-  /** Before the first connection: who knows the texts. */
+  /** Sets the command implementations. Must be called before the first connection is accepted. */
   void serve(FourLetterWords known) {
     words = known;
   }

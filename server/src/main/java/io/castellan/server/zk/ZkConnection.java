@@ -43,19 +43,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a client, from frames to requests. Owned by its event loop, except for what
- * {@link ClientPort} says.
+ * A ZooKeeper client connection, which decodes frames into requests. Owned by its event loop,
+ * except for the {@link ClientPort} methods, which the ensemble lane calls.
  *
- * <p>Each connection is in one of three states: before its first frame, after it, and over. What
- * one read of the socket brings crosses to the ensemble lane as one task.
+ * <p>A connection is NEW until its first frame arrives, then OPEN, and finally CLOSED. All requests
+ * from one socket read are passed to the ensemble lane as a single task.
  */
 final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientPort, Handshake {
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
-   * How many unanswered requests of one connection pause its input: enough that one pipelining
-   * client fills a group commit. Their responses share the tree's data, and are encoded only while
-   * the client reads.
+   * Number of outstanding requests at which a connection stops reading. It is high enough for one
+   * pipelining client to fill a group commit. Queued responses share the data tree's byte arrays
+   * and are encoded only while the client is reading.
    */
   private static final int MAX_OUTSTANDING = 2048;
 
@@ -90,7 +90,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       ip = withoutZone(inet.getAddress().getHostAddress());
       peer = "/" + ip + ":" + inet.getPort();
     } else {
-      // Netty's local transport, which only this process can reach.
+      // Netty's local transport, which is reachable only from this process.
       ip = "127.0.0.1";
       peer = remote instanceof LocalAddress ? "/127.0.0.1:0" : String.valueOf(remote);
     }
@@ -121,7 +121,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   public void channelActive(ChannelHandlerContext context) {
     String refusal = rooms.limits().enter(ip);
     if (refusal != null) {
-      log.warn("connection refused, {} client={}", refusal, peer);
+      log.warn("Rejected client connection: {} client={}", refusal, peer);
       rooms.metrics().onRejected();
       state = State.OVER;
       channel.close();
@@ -139,7 +139,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   public boolean onBegin() {
     int underWay = rooms.metrics().onHandshake();
     if (rooms.maxHandshakes() > 0 && underWay > rooms.maxHandshakes()) {
-      log.warn("connection refused, {} tls handshakes under way client={}", underWay - 1, peer);
+      log.warn(
+          "Rejected client connection: {} TLS handshakes are already in progress client={}",
+          underWay - 1,
+          peer);
       rooms.metrics().onHandshakeRefused();
       state = State.OVER;
       return false;
@@ -165,7 +168,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     if (state == State.NEW) {
       rooms.metrics().onSessionless();
       log.info(
-          "connection closed, no session within {} ms client={}",
+          "Closing connection that sent no connect request within {} ms client={}",
           rooms.sessionlessTimeoutMs(),
           peer);
       state = State.OVER;
@@ -194,14 +197,17 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       }
     } catch (JuteException e) {
       state = State.OVER;
-      log.warn("connection closed, {} client={}", e.getMessage(), peer);
+      log.warn("Closing connection after a malformed request: {} client={}", e.getMessage(), peer);
       channel.close();
     } finally {
       ReferenceCountUtil.release(frame);
     }
   }
 
-  /** By now it is known whether the connection does without TLS. */
+  /**
+   * Counts the connection if it is plaintext. Called on the first message, when the protocol is
+   * known.
+   */
   private void countIfPlain() {
     if (rooms.offersTls()
         && !secured
@@ -232,7 +238,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       return;
     }
     if (!rooms.flow().tryAdmit(bytes)) {
-      log.warn("connection closed, too many large requests bytes={} client={}", bytes, peer);
+      log.warn(
+          "Closing connection because in-flight large requests would exceed"
+              + " zookeeper.largeRequestMaxBytes bytes={} client={}",
+          bytes,
+          peer);
       rooms.metrics().onLargeRejected();
       submitBurst();
       state = State.OVER;
@@ -246,7 +256,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     }
     burstBytes += bytes;
     if (op == null || handler == null) {
-      log.warn("connection closed, unknown operation type={} client={}", type, peer);
+      log.warn(
+          "Closing connection after a request with an unknown opcode type={} client={}",
+          type,
+          peer);
       refuse(xid, OpCode.ERROR, Refusal.UNKNOWN, reply, bytes);
       submitBurst();
       state = State.OVER;
@@ -256,7 +269,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     try {
       body = handler.decode(reader);
     } catch (JuteException e) {
-      log.warn("undecodable request, {} op={} client={}", e.getMessage(), op, peer);
+      log.warn("Failed to decode ZooKeeper request: {} op={} client={}", e.getMessage(), op, peer);
       refuse(xid, op, Refusal.UNREADABLE, reply, bytes);
       return;
     }
@@ -267,7 +280,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     burst.add(new ClientRequest(xid, op, refusal, NoBody.INSTANCE, reply, bytes, burstNanos));
   }
 
-  /** Here and not on the lane, for it computes; what was read before it goes ahead of it. */
+  /**
+   * Evaluates a SASL token on the event loop to keep the CPU cost off the ensemble lane. Requests
+   * read before the token are submitted first.
+   */
   private void onSasl(int xid, Sasl.Request request) {
     Reply reply = replies.next();
     SaslStep step = sasl.answer(request.token(), peer);
@@ -296,7 +312,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     rooms.lane().executeHere(new Burst(client, requests), channel.eventLoop());
   }
 
-  /** What one read of the socket brought, on its way through the lane. */
+  /** The requests from one socket read, processed as a single task on the ensemble lane. */
   private record Burst(Client client, List<ClientRequest> requests) implements Runnable {
     @Override
     public void run() {
@@ -345,11 +361,15 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof DecoderException) {
-      log.warn("connection closed, {}", cause.getMessage());
+      log.warn(
+          "Closing ZooKeeper client connection after an invalid frame: {}", cause.getMessage());
     } else if (cause instanceof IOException) {
-      log.debug("connection lost, {} client={}", cause.getMessage(), peer);
+      log.debug("Lost ZooKeeper client connection: {} client={}", cause.getMessage(), peer);
     } else {
-      log.error("connection closed, unexpected client={}", peer, cause);
+      log.error(
+          "Closing ZooKeeper client connection after an unexpected exception client={}",
+          peer,
+          cause);
     }
     state = State.OVER;
     context.close();
@@ -360,13 +380,17 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     replies.push(event);
   }
 
-  /** Behind the answers and events that the lane, perhaps on this very thread, has given before. */
+  /**
+   * Closes the connection after the responses and watch events that the lane has already queued.
+   * The close is always a separate task, because the lane may be running on the event loop's
+   * thread.
+   */
   @Override
   public void close() {
     try {
       channel.eventLoop().execute(channel::close);
     } catch (RejectedExecutionException eventLoopEnded) {
-      log.debug("connection closed with its event loop client={}", peer);
+      log.debug("Connection was already closed by the shutdown of its event loop client={}", peer);
     }
   }
 }

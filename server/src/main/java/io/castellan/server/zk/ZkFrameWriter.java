@@ -13,15 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes replies and events, all that one flush sends into one buffer: a hundred small answers cost
- * one system call and one entry in the channel's queue. Owned by the connection's event loop.
+ * Encodes all responses and watch events of one flush into a single buffer, so that many small
+ * responses cost one system call and one entry in the channel's outbound queue. Owned by the
+ * connection's event loop.
  */
 final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(ZkFrameWriter.class);
   private static final int FIRST_BYTES = 512;
   private static final int FULL_BYTES = 64 * 1024;
 
-  /** A client that lets more than this pile up unread is dropped; it will come back and look. */
+  /**
+   * A client with more unread output than this is disconnected. It catches up when it reconnects.
+   */
   private static final long MAX_UNREAD_BYTES = 32L * 1024 * 1024;
 
   private final SentFrames sent;
@@ -80,16 +83,18 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   }
 
   /**
-   * Answers wait while those before them are not read, so only events can come this far. What is
-   * about to be written does not count: a single answer, a list of all the children of a large node
-   * perhaps, may be longer than the limit.
+   * Closes the connection if too much output is unread. Responses are held back while the channel
+   * is unwritable, so only watch events can reach the limit. The buffer about to be written is not
+   * counted, because a single response, such as the children of a large znode, may exceed the
+   * limit.
    */
   private void dropIfUnread(ChannelHandlerContext context) {
     ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
     if (!dropping && unsent != null && unsent.totalPendingWriteBytes() > MAX_UNREAD_BYTES) {
       dropping = true;
       log.warn(
-          "client dropped, it does not read what it is sent bytes={} limit={} client={}",
+          "Closing connection because the client is not reading its responses and watch events"
+              + " unreadBytes={} limitBytes={} client={}",
           unsent.totalPendingWriteBytes(),
           MAX_UNREAD_BYTES,
           context.channel().remoteAddress());

@@ -19,15 +19,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where clients connect: a TCP port, one for TLS, or both, and Netty's local transport for the
- * broker in the same process, which then speaks the same protocol without a socket.
+ * Accepts ZooKeeper client connections on the plaintext port, the TLS port or both, and on Netty's
+ * local transport, over which a broker in the same process speaks the same protocol without a
+ * socket.
  *
- * <p>The ports are taken before the data directories are touched, which another server may still be
- * writing to: who has its port is told so, and nothing else. Until the server {@linkplain #serve
- * serves}, connections are closed at once, as by stock: their clients try another server.
+ * <p>The ports are bound before the data directories are opened. If another server still holds a
+ * port, and so may still be writing to those directories, startup fails with only a bind error.
+ * Until {@link #serve} is called, new connections are closed immediately, as in Apache ZooKeeper,
+ * so that clients try another server.
  */
 final class ZkListener implements AutoCloseable {
-  /** Requests only queue up while they are decoded, so the gate need not stop after each one. */
+  /** Decoding only queues requests, so the request gate need not pause after each one. */
   private static final int REQUESTS_PER_CHUNK = 32;
 
   private final int maxFrameBytes;
@@ -41,9 +43,9 @@ final class ZkListener implements AutoCloseable {
   }
 
   /**
-   * Take the ports.
+   * Binds the client ports.
    *
-   * @throws IOException when one cannot be had; its message names the address
+   * @throws IOException if a port cannot be bound; the message includes the address
    */
   static ZkListener bind(
       Transport transport, ClientPorts ports, Listener.Settings settings, int maxFrameBytes)
@@ -68,7 +70,7 @@ final class ZkListener implements AutoCloseable {
     }
   }
 
-  /** Serve whoever connects from now on. */
+  /** Starts serving new connections. */
   void serve(ServerRooms served) {
     rooms = served;
   }
@@ -99,9 +101,9 @@ final class ZkListener implements AutoCloseable {
   }
 
   /**
-   * A new configuration says where clients connect without TLS.
+   * Moves the plaintext client port after a reconfiguration.
    *
-   * @param client null when it says nothing, and the file of the server does
+   * @param client the client address in the new configuration, or null if only zoo.cfg specifies it
    */
   void moveTo(ServerLine.@Nullable Client client) {
     if (plain != null && client != null) {
@@ -109,11 +111,13 @@ final class ZkListener implements AutoCloseable {
     }
   }
 
-  /** The plain port's address, or that of the port for TLS where there is no other. */
+  /**
+   * Returns the address of the plaintext port, or of the TLS port if there is no plaintext port.
+   */
   InetSocketAddress address() {
     InetSocketAddress any = plain == null ? secureAddress() : plain.address();
     if (any == null) {
-      throw new IllegalStateException("no port for clients");
+      throw new IllegalStateException("No ZooKeeper client port is bound");
     }
     return any;
   }
@@ -131,7 +135,7 @@ final class ZkListener implements AutoCloseable {
   }
 
   private LocalListener local() {
-    return Objects.requireNonNull(local, "not bound");
+    return Objects.requireNonNull(local, "The local ZooKeeper listener is not bound");
   }
 
   @Override

@@ -68,14 +68,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ZooKeeper server, alone or a member of an ensemble: opens the data directories, replays the
- * log, and serves clients until it is closed. Started and closed by one thread, which may be two in
- * turn.
+ * A ZooKeeper server, either standalone or a member of an ensemble. It opens the data directories,
+ * replays the transaction log, and serves clients until it is closed.
+ *
+ * <p>It may be started and closed by different threads, but not concurrently.
  */
 public final class ZooKeeperServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ZooKeeperServer.class);
 
-  /** A server alone has no number of its own; its sessions carry this one, as a stock server's. */
+  /**
+   * A standalone server has no myid. Its session ids use this server id, as in Apache ZooKeeper.
+   */
   private static final long SERVER_ID = 1;
 
   private static final int LANE_CAPACITY = 1 << 20;
@@ -89,13 +92,14 @@ public final class ZooKeeperServer implements AutoCloseable {
   private ZooKeeperServer() {}
 
   /**
-   * Start a server; on return it answers.
+   * Starts a server, which accepts client connections by the time this method returns.
    *
-   * @param transport carries its connections; stays open when the server closes
-   * @param onFailure told that the server can no longer keep its promises, because its disk failed
-   *     or an invariant broke; it answers nobody any more, and the process should end
-   * @throws IOException when the port cannot be had
-   * @throws io.castellan.server.storage.StorageException when the data cannot be read or written
+   * @param transport the transport for client connections; it stays open when the server closes
+   * @param onFailure called after a disk failure or a broken invariant; the server no longer
+   *     responds to requests, and the process should exit
+   * @throws IOException if a port cannot be bound
+   * @throws io.castellan.server.storage.StorageException if the data directories cannot be read or
+   *     written
    */
   public static ZooKeeperServer start(
       ZooCfg config, Transport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
@@ -136,7 +140,8 @@ public final class ZooKeeperServer implements AutoCloseable {
       directories.recover(tree, committedLog::add);
     }
 
-    parts.push(() -> directories.snapshotIfFilesAreMissing(tree)); // closed after the lanes
+    // runs after the lanes have stopped
+    parts.push(() -> directories.snapshotIfFilesAreMissing(tree));
     Lane snapshotLane = lane("zk-snapshot", clock, onFailure);
     Lane logLane = lane("zk-txnlog", clock, onFailure);
     Lane lane = lane("zk-ensemble", clock, onFailure);
@@ -257,8 +262,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Last, for it may have to wait for the own name of a new container, which others come to know
-   * only after whoever looks after it was answered on the clients' port.
+   * Binds the quorum ports and starts the peer. This is the last startup step because it may wait
+   * for the server's own host name to resolve, and an orchestrator may publish a new container's
+   * name only after a health check on the client port has succeeded.
    */
   private void join(Member member, ZooEnsemble others, Lane lane, Lane adminLane)
       throws IOException {
@@ -277,14 +283,20 @@ public final class ZooKeeperServer implements AutoCloseable {
         });
   }
 
-  /** Reads the log for learners, so that nobody waits for that. */
+  /**
+   * Starts the lane that reads the transaction log for learner sync, so that those reads block no
+   * other lane.
+   */
   private Lane historyLane(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     Lane lane = lane("zk-history", clock, onFailure);
     lane.start();
     return lane;
   }
 
-  /** First, to be closed last, when nobody has anything to tell it any more. */
+  /**
+   * Opens the audit log. It is opened first so that it closes last, after every component that
+   * writes to it.
+   */
   private void openAudit(ZooAudit config, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     if (config.enabled()) {
       Lane writer = lane("zk-audit", clock, onFailure);
@@ -299,7 +311,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
   }
 
-  /** Before the log is touched: the server that has the port may still be writing to it. */
+  /**
+   * Binds the client ports. This must happen before the transaction log is opened, because a server
+   * that still holds the port may still be writing to the log.
+   */
   private void bind(ZooCfg config, Transport transport) throws IOException {
     Listener.Settings socket =
         new Listener.Settings(
@@ -341,7 +356,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             config.tls().maxHandshakes());
     words.serve(new FourLetterWords(admin, config.fourLetterWords()));
     ZkListener listener = bound();
-    parts.remove(listener); // to be closed before all that it leads to
+    parts.remove(listener); // re-register so that it closes before the components it calls
     parts.push(listener);
     listener.serve(rooms);
     log.info(
@@ -399,46 +414,49 @@ public final class ZooKeeperServer implements AutoCloseable {
     return part;
   }
 
-  /** Where clients connect over TCP, with the port that was chosen. */
+  /** Returns the TCP client address, including the actual port if port 0 was configured. */
   public InetSocketAddress address() {
     return bound().address();
   }
 
-  /** Where clients connect by TLS only; null when there is no such port. */
+  /** Returns the address of {@code secureClientPort}, or null if it is not configured. */
   public @Nullable InetSocketAddress secureAddress() {
     return bound().secureAddress();
   }
 
-  /** Where clients of this process connect over Netty's local transport. */
+  /** Returns the address at which clients in this process connect over Netty's local transport. */
   public LocalAddress localAddress() {
     return bound().localAddress();
   }
 
-  /** Loops for clients of {@link #localAddress}; they end when the server closes. */
+  /**
+   * Returns the event loops for clients of {@link #localAddress}. They shut down when the server
+   * closes.
+   */
   public EventLoopGroup localEventLoops() {
     return bound().localEventLoops();
   }
 
-  /** Where the admin server listens; null when there is none. */
+  /** Returns the AdminServer's address, or null if it is disabled. */
   public @Nullable InetSocketAddress adminAddress() {
     return administration == null ? null : administration.httpAddress();
   }
 
-  /** Where Prometheus' port is; null when there is none. */
+  /** Returns the address of the Prometheus endpoint, or null if it is disabled. */
   public @Nullable InetSocketAddress prometheusAddress() {
     return administration == null ? null : administration.prometheusAddress();
   }
 
   private ZkListener bound() {
     if (listener == null) {
-      throw new IllegalStateException("zookeeper: not started");
+      throw new IllegalStateException("The ZooKeeper server has not been started");
     }
     return listener;
   }
 
   /**
-   * Stop: no new requests, then the lanes in the order of the work, so that everything planned is
-   * logged and forced, then the files.
+   * Stops the server. It stops accepting requests, shuts down the lanes in pipeline order so that
+   * every prepared transaction is logged and fsynced, and then closes the files.
    */
   @Override
   public void close() {
@@ -449,21 +467,26 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   private void closeParts() {
-    // A start that is interrupted is closed as completely as one that fails otherwise.
+    // Clear the interrupt flag so that an interrupted startup is cleaned up like any other failed
+    // startup.
     boolean interrupted = Thread.interrupted();
     boolean running = false;
     while (!parts.isEmpty()) {
       AutoCloseable part = parts.pop();
       if (running && !(part instanceof Lane)) {
-        // A lane that hangs, in a write to a dead disk perhaps, still owns its files: closed under
-        // it they might be another's by the time that it writes. The process takes them along.
-        log.error("not closed, a lane still runs: {}", part.getClass().getSimpleName());
+        // A hung lane, for example one blocked on a failed disk, still owns its files. If they were
+        // closed, a late write could hit a reused file descriptor, so they stay open until the
+        // process exits.
+        log.error(
+            "Not closing {} because a lane is still running; it is released when the process exits",
+            part.getClass().getSimpleName());
         continue;
       }
       try {
         part.close();
       } catch (Exception e) {
-        log.error("could not close {}", part.getClass().getSimpleName(), e);
+        log.error(
+            "Failed to close ZooKeeper server component {}", part.getClass().getSimpleName(), e);
       }
       running |= part instanceof Lane lane && !lane.hasEnded();
     }
@@ -473,7 +496,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Tells the clients of closed sessions; they come to be after the ensemble that it is told by.
+   * Forwards session closes to the audit log and the client registry. The fields are set later
+   * because the registry is created after the request pipeline that calls this listener.
    */
   private static final class Closed implements SessionEnd {
     private @Nullable Clients clients;

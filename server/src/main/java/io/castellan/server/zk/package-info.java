@@ -1,9 +1,11 @@
 /**
- * The ZooKeeper server: its listener, its connections, and the class that puts the rooms together.
+ * The ZooKeeper server: its listener, its client connections, and the class that wires its
+ * components together.
  *
- * <p>A request's way: {@link io.castellan.server.zk.ZkConnection} cuts and decodes it on the event
- * loop, hands what one read of the socket brought to the ensemble lane as one task, and there
- * {@link io.castellan.server.zk.request.Client} has it answered in the order of its connection.
+ * <p>Request path: {@link io.castellan.server.zk.ZkConnection} decodes requests on the event loop
+ * and passes all requests from one socket read to the ensemble lane as a single task. On that lane,
+ * {@link io.castellan.server.zk.request.Client} processes them and responds in the order in which
+ * the connection sent them.
  */
 @NullMarked
 package io.castellan.server.zk;

@@ -40,7 +40,7 @@ import org.apache.zookeeper.data.Id;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The admin server, asked over HTTP. */
+/** Tests the AdminServer over HTTP. */
 class AdminServerTest {
   private static final Map<String, String> ADMIN =
       Map.of(
@@ -64,7 +64,7 @@ class AdminServerTest {
   }
 
   @Test
-  void listsItsCommandsAsLinks() throws Exception {
+  void listsCommandsAsLinks() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       HttpResponse<String> listing = get(server, "/commands");
       assertEquals(200, listing.statusCode());
@@ -78,7 +78,7 @@ class AdminServerTest {
   }
 
   @Test
-  void answersInTheLayoutOfStock() throws Exception {
+  void formatsJsonLikeApacheZooKeeper() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       HttpResponse<String> ruok = get(server, "/commands/ruok");
       assertEquals("application/json", ruok.headers().firstValue("Content-Type").orElse(""));
@@ -98,7 +98,7 @@ class AdminServerTest {
   }
 
   @Test
-  void answersEveryCommandThatItLists() throws Exception {
+  void respondsToEveryListedCommand() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       Matcher link =
           Pattern.compile("\"(/commands/\\w+)\"").matcher(get(server, "/commands").body());
@@ -116,7 +116,7 @@ class AdminServerTest {
   }
 
   @Test
-  void tellsOfConnectionsSessionsAndWatches() throws Exception {
+  void reportsConnectionsSessionsAndWatches() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       client.create("/e", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -134,7 +134,7 @@ class AdminServerTest {
   }
 
   @Test
-  void refusesOtherMethods() throws Exception {
+  void rejectsUnsupportedHttpMethods() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       assertEquals(403, send(server, "TRACE", "/commands/ruok").statusCode());
       assertEquals(405, send(server, "PUT", "/commands/ruok").statusCode());
@@ -145,13 +145,13 @@ class AdminServerTest {
   }
 
   @Test
-  void givesSnapshotsToThoseWhoMayDoEverythingToTheRoot() throws Exception {
+  void snapshotCommandRequiresAllPermissionsOnRoot() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       Id admin = new Id("digest", "admin:" + sha1("admin:secret"));
       client.setACL(
           "/",
-          Arrays.asList( // the client looks for null, which an immutable list refuses
+          Arrays.asList( // the client calls contains(null), which List.of rejects
               new ACL(ZooDefs.Perms.ALL, admin),
               new ACL(ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE)),
           -1);
@@ -178,7 +178,7 @@ class AdminServerTest {
   }
 
   @Test
-  void restoresASnapshotAndKeepsItAcrossARestart() throws Exception {
+  void restoredSnapshotSurvivesRestart() throws Exception {
     byte[] snapshot;
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
@@ -205,7 +205,7 @@ class AdminServerTest {
   }
 
   @Test
-  void restoringDropsConnectionsAndForgetsSessionsThatTheSnapshotHasNot() throws Exception {
+  void restoreClosesConnectionsAndExpiresSessionsNotInSnapshot() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       byte[] snapshot = privileged(server, CREDENTIALS).body();
       TestServer.Events events = new TestServer.Events();
@@ -221,7 +221,7 @@ class AdminServerTest {
   }
 
   @Test
-  void leavesTheTreeAloneWhenTheSnapshotIsDamaged() throws Exception {
+  void restoreOfCorruptSnapshotLeavesTreeUnchanged() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       client.create("/kept", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -237,7 +237,7 @@ class AdminServerTest {
   }
 
   @Test
-  void limitsHowOftenSnapshotsAreTakenAndRestored() throws Exception {
+  void rateLimitsSnapshotAndRestore() throws Exception {
     Map<String, String> settings =
         Map.of("admin.serverPort", "0", "admin.rateLimiterIntervalInMS", "3600000000");
     try (TestServer server = TestServer.start(directory, settings)) {
@@ -252,7 +252,7 @@ class AdminServerTest {
   }
 
   @Test
-  void doesNotTakeOrRestoreSnapshotsWhereThatIsSwitchedOff() throws Exception {
+  void rejectsSnapshotAndRestoreWhenDisabled() throws Exception {
     Map<String, String> off =
         Map.of(
             "admin.serverPort", "0",
@@ -271,7 +271,7 @@ class AdminServerTest {
   }
 
   @Test
-  void tellsPrometheusOfTheServerAndTheJvm() throws Exception {
+  void exportsServerAndJvmMetricsToPrometheus() throws Exception {
     Map<String, String> settings =
         Map.of(
             "metricsProvider.className",
@@ -292,10 +292,11 @@ class AdminServerTest {
   }
 
   @Test
-  void takesAnAddressForAnIdentity() throws Exception {
+  void authenticatesWithIpScheme() throws Exception {
     try (TestServer server = TestServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
-      List<ACL> local = new ArrayList<>(); // stock's client asks whether there is a null in it
+      // Apache's client calls contains(null) on the list
+      List<ACL> local = new ArrayList<>();
       local.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.1")));
       client.setACL("/", local, -1);
       client.close();
@@ -305,7 +306,7 @@ class AdminServerTest {
   }
 
   @Test
-  void believesAProxyAboutAddressesOnlyWhereItIsToldTo() throws Exception {
+  void trustsXForwardedForOnlyWhenConfigured() throws Exception {
     for (boolean told : new boolean[] {false, true}) {
       Map<String, String> settings = new TreeMap<>(ADMIN);
       settings.put("IPAuthenticationProvider.usexforwardedfor", Boolean.toString(told));
@@ -330,7 +331,7 @@ class AdminServerTest {
   }
 
   @Test
-  void doesNotTakeASchemeThatProvesNobodyForAnIdentity() throws Exception {
+  void rejectsEnsembleSchemeAsAuthentication() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put(
         "authProvider.ensemble", "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider");
@@ -340,7 +341,7 @@ class AdminServerTest {
   }
 
   @Test
-  void restoresWhatItGaveThoughDigestsAreOff() throws Exception {
+  void restoresOwnSnapshotWithDigestDisabled() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("digest.enabled", "false");
     settings.put("admin.rateLimiterIntervalInMS", "0");
@@ -353,7 +354,7 @@ class AdminServerTest {
   }
 
   @Test
-  void makesOnlyAFewLargeAnswersAtOnceAndWaitsForNobodyForEver() throws Exception {
+  void limitsConcurrentLargeResponsesAndTimesOutUnreadOnes() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("admin.idleTimeout", "12000");
     try (TestServer server = TestServer.start(directory, settings)) {
@@ -366,11 +367,12 @@ class AdminServerTest {
         }
         HttpResponse<String> fifth = get(server, "/commands/watches");
         assertEquals(503, fifth.statusCode());
-        assertTrue(fifth.body().contains("busy: 4 answers of this kind"), fifth.body());
+        assertTrue(
+            fifth.body().contains("Too many concurrent requests: 4 large responses"), fifth.body());
         assertEquals(200, get(server, "/commands/ruok").statusCode());
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (get(server, "/commands/watches").statusCode() != 200) {
-          assertTrue(System.nanoTime() - deadline < 0, "unread answers are kept for ever");
+          assertTrue(System.nanoTime() - deadline < 0, "unread responses were never released");
         }
         for (Socket socket : unread) {
           socket.close();
@@ -379,7 +381,7 @@ class AdminServerTest {
     }
   }
 
-  /** So many watches that their answer does not fit into the buffers of a socket. */
+  /** Adds enough watches that the watches command's response does not fit in the socket buffers. */
   private static void watch(RawClient client, int frames, int each) throws Exception {
     for (int frame = 0; frame < frames; frame++) {
       List<String> paths = new ArrayList<>();
@@ -396,7 +398,7 @@ class AdminServerTest {
     }
   }
 
-  /** Returns once the answer has begun. */
+  /** Sends a GET request and returns after reading only the first byte of the response. */
   private static Socket askWithoutReading(TestServer server, String path) throws Exception {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(4096);

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a connection must prove, how it does, and what becomes of it when it cannot. */
+/**
+ * Tests client authentication: the supported schemes, enforced authentication, and the handling of
+ * failures.
+ */
 class AuthenticationTest {
   private static final int REQUIRED = -124;
   private static final int FAILED = -115;
@@ -45,7 +48,7 @@ class AuthenticationTest {
   @TempDir Path directory;
 
   @Test
-  void digestMd5ProvesAName() throws Exception {
+  void digestMd5AuthenticatesUser() throws Exception {
     try (TestServer server = TestServer.start(directory, sasl(Map.of()));
         RawClient client = connected(server)) {
       assertEquals(0, authenticate(client, "bob", "secret"));
@@ -62,7 +65,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aSuperUserByNameMayDoEverything() throws Exception {
+  void configuredSuperUserGetsSuperId() throws Exception {
     Map<String, String> settings = sasl(Map.of("superUser.1", "bob"));
     try (TestServer server = TestServer.start(directory, settings);
         RawClient client = connected(server)) {
@@ -72,7 +75,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aWrongPasswordIsAnsweredAndTheConnectionClosed() throws Exception {
+  void wrongPasswordReturnsAuthFailedAndClosesConnection() throws Exception {
     try (TestServer server = TestServer.start(directory, sasl(Map.of()))) {
       for (String[] wrong : new String[][] {{"bob", "guess"}, {"nobody", "secret"}}) {
         try (RawClient client = connected(server)) {
@@ -84,7 +87,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void fipsModeExcludesDigestMd5() throws Exception {
+  void fipsModeDisablesDigestMd5() throws Exception {
     try (TestServer server = TestServer.start(directory, sasl(Map.of("fips-mode", "true")));
         RawClient client = connected(server)) {
       assertEquals(FAILED, authenticate(client, "bob", "secret"));
@@ -92,7 +95,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void anExchangeThatGarblesItsTokensFails() throws Exception {
+  void malformedSaslTokenFailsAuthentication() throws Exception {
     try (TestServer server = TestServer.start(directory, sasl(Map.of()));
         RawClient client = connected(server)) {
       client.send(0, OpCode.SASL, new Sasl.Request(new byte[0])::write);
@@ -104,7 +107,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aFailedClientStaysWhenItMay() throws Exception {
+  void allowSaslFailedClientsKeepsConnectionOpen() throws Exception {
     Map<String, String> settings = sasl(Map.of("allowSaslFailedClients", "true"));
     try (TestServer server = TestServer.start(directory, settings);
         RawClient client = connected(server)) {
@@ -114,7 +117,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void withoutAJaasSectionTheAnswerIsEmpty() throws Exception {
+  void saslResponseIsEmptyWithoutJaasSection() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
       client.send(0, OpCode.SASL, new Sasl.Request(new byte[0])::write);
@@ -125,7 +128,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void whoMustAuthenticateMayAskForNothingBefore() throws Exception {
+  void enforcedAuthRejectsRequestsBeforeAuthentication() throws Exception {
     Map<String, String> settings =
         Map.of("enforce.auth.enabled", "true", "enforce.auth.schemes", "digest,sasl");
     Map<String, String> all = sasl(settings);
@@ -152,7 +155,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void whatIsSentBehindAFailedProofIsNotDone() throws Exception {
+  void requestPipelinedAfterFailedAuthIsNotExecuted() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       try (RawClient client = connected(server)) {
         byte[] auth = frame(-4, OpCode.AUTH, new Auth.Request(0, "none", bytes("x"))::write);
@@ -170,7 +173,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aSchemeThatIsSwitchedOffProvesNothingAndStandsInNoAcl() throws Exception {
+  void disabledSchemeIsRejectedInAclAndAuthRequest() throws Exception {
     Map<String, String> settings = Map.of("DigestAuthenticationProvider.enabled", "false");
     try (TestServer server = TestServer.start(directory, settings);
         RawClient client = connected(server)) {
@@ -184,16 +187,17 @@ class AuthenticationTest {
   }
 
   @Test
-  void aSectionThatIsAskedForMustBeThere() throws Exception {
+  void missingNamedJaasSectionFailsStartup() throws Exception {
     Map<String, String> settings = sasl(Map.of("sasl.serverconfig", "Other"));
     ConfigException refusal =
         assertThrows(ConfigException.class, () -> TestServer.start(directory, settings).close());
     String text = String.valueOf(refusal.getMessage());
-    assertTrue(text.startsWith("zookeeper.sasl.serverconfig: Other (expected: a section of"), text);
+    assertTrue(
+        text.startsWith("zookeeper.sasl.serverconfig names the JAAS section Other, but "), text);
   }
 
   @Test
-  void aLoginModuleThatIsNotOursIsNamed() throws Exception {
+  void unsupportedLoginModuleIsReportedWithoutItsPassword() throws Exception {
     Path jaas = directory.resolve("other.jaas");
     Files.writeString(jaas, "Server { org.example.Own required password=\"hunter2\"; };");
     ConfigException refusal =
@@ -204,7 +208,10 @@ class AuthenticationTest {
                         directory, Map.of("java.security.auth.login.config", jaas.toString()))
                     .close());
     String text = String.valueOf(refusal.getMessage());
-    assertTrue(text.startsWith("section Server[org.example.Own[password]] (expected: "), text);
+    assertTrue(
+        text.startsWith(
+            "JAAS section Server[org.example.Own[password]] has no supported login module"),
+        text);
     assertFalse(text.contains("hunter2"));
   }
 
@@ -231,7 +238,7 @@ class AuthenticationTest {
     return client;
   }
 
-  /** The error that the exchange ends with. */
+  /** Runs a DIGEST-MD5 exchange and returns its final error code. */
   private static int authenticate(RawClient client, String user, String password)
       throws IOException {
     SaslClient sasl =

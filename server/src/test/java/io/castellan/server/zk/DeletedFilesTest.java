@@ -22,8 +22,11 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that are deleted under the running server, or zeroed while it is down, cost no data. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/**
+ * Tests that no data is lost when files are deleted while the server is running, or zeroed while it
+ * is down.
+ */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class DeletedFilesTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -31,7 +34,7 @@ class DeletedFilesTest {
   @TempDir Path crashed;
 
   @Test
-  void aDeletedLogIsReplacedByASnapshot() throws Exception {
+  void takesSnapshotWhenTxnLogIsDeleted() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
@@ -45,7 +48,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aTruncatedLogIsReplacedByASnapshot() throws Exception {
+  void takesSnapshotWhenTxnLogIsTruncated() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
@@ -59,7 +62,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void deletedSnapshotsAreWrittenAgain() throws Exception {
+  void rewritesDeletedSnapshots() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
@@ -72,7 +75,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aDirectoryThatIsDeletedJustBeforeShutdownIsWrittenAgain() throws Exception {
+  void recreatesDataDirectoryDeletedJustBeforeShutdown() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
@@ -83,7 +86,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aMemberWritesDeletedEpochFilesAgain() throws Exception {
+  void quorumPeerRewritesDeletedEpochFiles() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0)) {
       ensemble.startAll();
       ensemble.awaitLeader();
@@ -98,7 +101,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aZeroedInitialSnapshotIsRebuiltFromTheLog() throws Exception {
+  void recoversFromTxnLogWhenInitialSnapshotIsZeroed() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members of an ensemble tell administrators of each other, in the words of stock 3.9.6. */
+/** Tests that admin commands describe the ensemble in the format of Apache ZooKeeper 3.9.6. */
 class EnsembleAdminTest {
   @Test
-  void membersTellOfTheirEnsemble(@TempDir Path directory) throws Exception {
+  void adminCommandsReportEnsembleState(@TempDir Path directory) throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 1)
             .with("admin.enableServer", "true")

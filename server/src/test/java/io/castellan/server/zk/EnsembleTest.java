@@ -37,8 +37,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three servers of ours over real sockets, with the stock client. */
-@SuppressWarnings({"try", "NullAway.Init"}) // its close() may be interrupted; made by each test
+/** Tests an ensemble of Castellan servers over real sockets with the Apache ZooKeeper client. */
+// close() throws InterruptedException; each test sets the field
+@SuppressWarnings({"try", "NullAway.Init"})
 class EnsembleTest {
   @TempDir Path directory;
   private TestEnsemble ensemble;
@@ -57,7 +58,7 @@ class EnsembleTest {
   }
 
   @Test
-  void electsTheSecondOfThreeThatAreStartedInTurn() throws Exception {
+  void electsSecondOfThreeServersStartedInOrder() throws Exception {
     of(3, 0);
     ensemble.start(1);
     ensemble.start(2);
@@ -68,9 +69,12 @@ class EnsembleTest {
     assertEquals("follower", ensemble.mode(3));
   }
 
-  /** Whoever looks after a new container lets others know its name once it was answered. */
+  /**
+   * An orchestrator may publish a new container's host name only after the client port has
+   * responded.
+   */
   @Test
-  void answersClientsWhileItWaitsForItsPlaceAmongTheOthers() throws Exception {
+  void servesFourLetterWordsWhileRetryingElectionPortBind() throws Exception {
     of(2, 0).withProperty("zookeeper.electionPortBindRetry", "0");
     CompletableFuture<Void> started;
     try (ServerSocket taken =
@@ -85,7 +89,8 @@ class EnsembleTest {
                 }
               });
       ensemble.await(
-          "an answer", () -> ensemble.word(1, "srvr").contains("not currently serving requests"));
+          "a response to srvr",
+          () -> ensemble.word(1, "srvr").contains("not currently serving requests"));
       assertFalse(started.isDone());
     }
     started.get(60, TimeUnit.SECONDS);
@@ -94,13 +99,13 @@ class EnsembleTest {
   }
 
   @Test
-  void findsServersAtAnyOfTheirAddresses() throws Exception {
+  void connectsToPeersWhenSomeOfTheirAddressesAreUnreachable() throws Exception {
     of(3, 1).withDeadAddresses().startAll();
     ensemble.awaitLeader();
   }
 
   @Test
-  void whatIsWrittenThroughOneIsReadThroughTheOthers() throws Exception {
+  void writeThroughOneServerIsVisibleOnAllServers() throws Exception {
     of(3, 1).startAll();
     ensemble.awaitLeader();
     for (int id = 1; id <= 4; id++) {
@@ -119,7 +124,7 @@ class EnsembleTest {
   }
 
   @Test
-  void sessionsEphemeralsAndWatchesOutliveTheLeader() throws Exception {
+  void sessionsEphemeralsAndWatchesSurviveLeaderFailover() throws Exception {
     of(3, 0).startAll();
     long first = ensemble.awaitLeader();
     try (ZooKeeper client = new ZooKeeper(ensemble.connectString(), 20_000, event -> {})) {
@@ -149,10 +154,12 @@ class EnsembleTest {
     }
   }
 
-  /** Else a server would stop reading from its clients once it had lost some leaders. */
-  /** A server that has hung may take up a session whose client has long gone to another one. */
+  /**
+   * A server that was paused may revalidate a session whose client has long since moved to another
+   * server.
+   */
   @Test
-  void whoWritesWhereTheSessionIsNoLongerIsSentAwayAndMayComeAgain() throws Exception {
+  void writeAfterSessionMovedClosesConnectionAndAllowsReconnect() throws Exception {
     of(3, 0).startAll();
     ensemble.awaitLeader();
     assertSentAway(OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, 0)::write);
@@ -168,16 +175,16 @@ class EnsembleTest {
       Connect.Response session = client.connect(0, new byte[16], 10_000);
       late.connect(session.sessionId(), session.password(), 10_000);
       client.send(1, op, write);
-      assertEquals(0, client.receiveAll().length, "no answer");
+      assertEquals(0, client.receiveAll().length, "the connection closes without a response");
       again.connect(session.sessionId(), session.password(), 10_000);
       again.send(1, op, write);
       assertEquals(0, again.receive().header().err());
     }
   }
 
-  /** As after a firewall has forgotten it: neither side hears of its end. */
+  /** Simulates a connection dropped by a firewall, where neither side sees it close. */
   @Test
-  void aConnectionIsClosedWhoseClientHasGoneOnElsewhereWithoutAWord() throws Exception {
+  void closesAbandonedConnectionAfterSessionMovesToAnotherServer() throws Exception {
     of(2, 0).startAll();
     ensemble.awaitLeader();
     try (RawClient left = new RawClient(ensemble.port(1));
@@ -204,8 +211,12 @@ class EnsembleTest {
     }
   }
 
+  /**
+   * Leaked outstanding requests would make a server stop reading from clients after a few leader
+   * changes.
+   */
   @Test
-  void requestsThatWereUnderWayWhenTheLeaderWentWaitNoMore() throws Exception {
+  void leaderLossReleasesOutstandingRequests() throws Exception {
     of(3, 0).startAll();
     long first = ensemble.awaitLeader();
     long follower = first == 1 ? 2 : 1;
@@ -218,17 +229,20 @@ class EnsembleTest {
       assertNotEquals(first, ensemble.awaitLeader());
     }
     ensemble.await(
-        "nothing under way", () -> ensemble.metric(follower, "outstanding_requests") == 0);
+        "no outstanding requests", () -> ensemble.metric(follower, "outstanding_requests") == 0);
   }
 
-  /** Bytes that no server sends, on the ports that only servers use: each is sent away. */
+  /**
+   * Sends invalid bytes to the quorum and election ports and expects each connection to be closed.
+   */
   @Test
-  void sendsStrangersAwayAndServesOn() throws Exception {
+  void closesInvalidPeerConnectionsAndKeepsServing() throws Exception {
     of(3, 0).startAll();
     long leader = ensemble.awaitLeader();
     byte[] http = bytes("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n");
     byte[] longLength = {0, 0, 0, 11, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0, 0, 0};
-    byte[] nobody = {0, 0, 0, 0, 0, 0, 0, 99}; // a server that is not in the configuration
+    // a server id that is not in the configuration
+    byte[] nobody = {0, 0, 0, 0, 0, 0, 0, 99};
     byte[] itself = {0, 0, 0, 0, 0, 0, 0, (byte) leader};
     byte[] hello = {-1, -1, -1, -1, -1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 99, 0x7f, 0, 0, 0};
     for (byte[] said : List.of(http, longLength)) {
@@ -253,9 +267,12 @@ class EnsembleTest {
     }
   }
 
-  /** What a learner lacks is sent to it; where too much has happened, all of it. */
+  /**
+   * A learner receives the transactions it missed (DIFF), or a snapshot (SNAP) if it is too far
+   * behind.
+   */
   @Test
-  void bringsALateServerUpToDateHoweverMuchItHasMissed() throws Exception {
+  void syncsLaggingFollowerAfterFewOrManyMissedWrites() throws Exception {
     of(3, 0).startAll();
     long leader = ensemble.awaitLeader();
     long late = leader == 1 ? 2 : 1;
@@ -308,7 +325,7 @@ class EnsembleTest {
         }
         TestEnsemble.pause(50);
       } catch (KeeperException.NodeExistsException e) {
-        return; // the first attempt has arrived
+        return; // an earlier attempt succeeded
       }
     }
   }
@@ -320,7 +337,7 @@ class EnsembleTest {
   }
 
   private void awaitConnected(ZooKeeper client) throws InterruptedException {
-    ensemble.await("connected", () -> client.getState().isConnected());
+    ensemble.await("the client to connect", () -> client.getState().isConnected());
   }
 
   private static byte[] bytes(String text) {

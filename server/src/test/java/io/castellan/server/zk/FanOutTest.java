@@ -24,16 +24,17 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that delivering a watch event to many clients does not stall other clients. */
 class FanOutTest {
   private static final int WATCHERS = 10_000;
   private static final int PERSISTENT = 0;
 
-  /** What other tests and the JVM keep open. */
+  /** File descriptors reserved for other tests and the JVM. */
   private static final int SPARE_DESCRIPTORS = 500;
 
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** A stall that is the server's is there each time. */
+  /** The best round counts, because a stall caused by the server would occur in every round. */
   private static final int ROUNDS = 4;
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -41,7 +42,7 @@ class FanOutTest {
   @TempDir private Path directory;
 
   @Test
-  void tellsTenThousandWatchersOfAChangeWithoutStallingOthers() throws Exception {
+  void notifiesTenThousandWatchersWithoutStallingOtherClients() throws Exception {
     int count = Math.min(WATCHERS, freeDescriptors() / 2);
     List<RawClient> watchers = new ArrayList<>();
     try (TestServer server = TestServer.start(directory, Map.of("maxSessionTimeout", "60000"))) {
@@ -62,7 +63,7 @@ class FanOutTest {
         }
         assertTrue(
             shortest <= STALL_NANOS,
-            "the longest of the other client's reads, at best: " + shortest / 1000 + " us");
+            "longest read of another client in the best round: " + shortest / 1000 + " us");
       } finally {
         reader.close();
         other.close();
@@ -87,8 +88,8 @@ class FanOutTest {
   }
 
   /**
-   * The longest time that one of the server's threads worked while a read waited: processor time,
-   * since how long it takes on a machine that does other things too says nothing of the server.
+   * Returns the most CPU time that any server thread used during a single read. CPU time is used
+   * because wall-clock time depends on the machine's other load.
    */
   private static long longestReadDuring(List<RawClient> watchers, ZooKeeper other, ZooKeeper reader)
       throws Exception {

@@ -16,12 +16,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The texts, in the very form in which a stock server of 3.9 gives them. */
+/** Tests that four-letter words produce the same output format as Apache ZooKeeper 3.9. */
 class FourLetterWordsTest {
   @TempDir Path directory;
 
   @Test
-  void theTextsHaveTheFormThatToolsParse() throws Exception {
+  void outputMatchesApacheZooKeeperFormat() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = server.raw()) {
       long session = client.connect(0, new byte[16], 4000).sessionId();
@@ -81,7 +81,10 @@ class FourLetterWordsTest {
     }
   }
 
-  /** Asks until the answer fits: the connection that asked before may not be forgotten yet. */
+  /**
+   * Repeats the command until its output matches, because the previous command's connection may
+   * still be listed.
+   */
   private static void awaitForm(TestServer server, String word, String form) throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     String text = ask(server, word);
@@ -91,7 +94,7 @@ class FourLetterWordsTest {
     assertTrue(Pattern.matches(form, text), text);
   }
 
-  /** Asks on a connection of its own, which the server closes behind its answer. */
+  /** Sends a four-letter word on a new connection and reads until the server closes it. */
   private static String ask(TestServer server, String word) throws IOException {
     try (RawClient client = server.raw()) {
       client.sendBytes(word.getBytes(StandardCharsets.US_ASCII));

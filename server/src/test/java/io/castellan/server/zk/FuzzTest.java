@@ -37,9 +37,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sessions as clients lead them, with bytes changed, cut, repeated, swapped or made up: whatever
- * comes, the server lets go of the connection, of its memory and of its requests, and answers the
- * next client. {@code -Dcastellan.fuzz.seed} and {@code -Dcastellan.fuzz.sessions} choose others.
+ * Sends client sessions whose bytes are flipped, truncated, repeated, swapped or random. The server
+ * must release each connection with its memory and requests, and keep serving new clients. Set
+ * {@code -Dcastellan.fuzz.seed} and {@code -Dcastellan.fuzz.sessions} to vary the run.
  */
 class FuzzTest {
   private static final long SEED = Long.getLong("castellan.fuzz.seed", 20_261_121L);
@@ -51,7 +51,7 @@ class FuzzTest {
   @TempDir Path directory;
 
   @Test
-  void noBytesKeepTheServerFromAnsweringTheNextClient() throws Exception {
+  void keepsServingAfterMutatedSessions() throws Exception {
     long seed = SEED;
     try (TestServer server = TestServer.start(directory, Map.of("extendedTypesEnabled", "true"))) {
       for (int session = 0; session < SESSIONS; session++) {
@@ -64,13 +64,13 @@ class FuzzTest {
       }
       answers(server);
       settles(server, "zk_outstanding_requests", 0);
-      settles(server, "zk_num_alive_connections", 1); // the one that asks
+      settles(server, "zk_num_alive_connections", 1); // the mntr connection itself
     } catch (Exception | AssertionError e) {
       throw new AssertionError("seed " + seed, e);
     }
   }
 
-  /** The frames of one session: a handshake and a dozen requests of any kind. */
+  /** Returns the frames of a session: a connect request followed by twelve random requests. */
   private static List<byte[]> recorded(Random random) {
     List<byte[]> frames = new ArrayList<>();
     frames.add(
@@ -111,7 +111,7 @@ class FuzzTest {
       case 10 -> frame(xid, OpCode.ADD_WATCH, new AddWatch.Request(path, 1)::write);
       case 11 -> frame(-2, OpCode.PING, writer -> {});
       case 12 -> frame(xid, OpCode.MULTI, writer -> multi(writer, path, data));
-      case 13, 14, 15, 16 -> // any operation, with what most of them begin with
+      case 13, 14, 15, 16 -> // any opcode, with a body that starts with a path
           frame(
               xid,
               OPERATIONS.get(random.nextInt(OPERATIONS.size())),
@@ -147,7 +147,7 @@ class FuzzTest {
         });
   }
 
-  /** One to four changes, to single frames or to all of the bytes. */
+  /** Applies one to four random mutations to the frames and concatenates them. */
   private static byte[] mutated(List<byte[]> recorded, Random random) {
     List<byte[]> frames = new ArrayList<>(recorded);
     int changes = 1 + random.nextInt(4);
@@ -155,7 +155,7 @@ class FuzzTest {
       int at = random.nextInt(frames.size());
       byte[] frame = frames.get(at).clone();
       if (frame.length == 0) {
-        continue; // cut to nothing before
+        continue; // emptied by an earlier mutation
       }
       switch (random.nextInt(9)) {
         case 0 -> frame[random.nextInt(frame.length)] ^= (byte) (1 << random.nextInt(8));
@@ -190,7 +190,9 @@ class FuzzTest {
     }
   }
 
-  /** Sends the bytes in pieces, ends, and waits for the server to have done so too. */
+  /**
+   * Sends the bytes in random chunks, half-closes the socket, and waits for the server to close it.
+   */
   private static void lead(TestServer server, byte[] bytes, Random random) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket.setSoTimeout(TIMEOUT_MS);
@@ -204,7 +206,7 @@ class FuzzTest {
       socket.shutdownOutput();
       socket.getInputStream().readAllBytes();
     } catch (SocketException closedByTheServer) {
-      // Before all was written: the rest is of no interest to it.
+      // The server may close the connection before all bytes are written.
     }
   }
 
@@ -219,7 +221,7 @@ class FuzzTest {
   private static void settles(TestServer server, String gauge, long expected) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     while (monitored(server, gauge) != expected) {
-      assertTrue(System.nanoTime() < deadline, () -> gauge + " stays above " + expected);
+      assertTrue(System.nanoTime() < deadline, () -> gauge + " did not settle at " + expected);
       TimeUnit.MILLISECONDS.sleep(10);
     }
   }

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients that end their output after the last request get every response, on every port. */
+/**
+ * Tests that a client that half-closes its socket after the last request receives every response,
+ * on every port.
+ */
 class HalfCloseTest {
   private static final int DATA_BYTES = 1_000_000;
 
@@ -60,10 +63,14 @@ class HalfCloseTest {
     server.close();
   }
 
-  /** More requests than may be outstanding, more response bytes than a socket buffers. */
+  /**
+   * Sends more requests than may be outstanding, with more response bytes than the socket buffers
+   * hold.
+   */
   @ParameterizedTest
   @EnumSource
-  void pipelinedWritesAndLargeReadsBeforeAPartialFrame(HalfClosingClient client) throws Exception {
+  void respondsToPipelinedWritesAndLargeReadsBeforePartialFrame(HalfClosingClient client)
+      throws Exception {
     int creates = 2100;
     int reads = 8;
     String path = "/" + client;
@@ -90,7 +97,7 @@ class HalfCloseTest {
     ByteBuf responses =
         Unpooled.wrappedBuffer(client.exchange(server.port(), keys, requests.toByteArray()));
 
-    responses.skipBytes(responses.readInt()); // the session
+    responses.skipBytes(responses.readInt()); // the connect response
     for (int i = 1; i <= xid; i++) {
       ByteBuf response = responses.readSlice(responses.readInt());
       assertEquals(i, response.readInt());
@@ -104,7 +111,7 @@ class HalfCloseTest {
 
   @ParameterizedTest
   @EnumSource
-  void aConnectRequestAlone(HalfClosingClient client) throws Exception {
+  void respondsToConnectRequestBeforeHalfClose(HalfClosingClient client) throws Exception {
     ByteBuf response =
         Unpooled.wrappedBuffer(client.exchange(ownPort(client), keys, connectRequest()));
     assertEquals(response.readableBytes() - Integer.BYTES, response.readInt());
@@ -113,15 +120,16 @@ class HalfCloseTest {
 
   @ParameterizedTest
   @EnumSource
-  void aFourLetterWord(HalfClosingClient client) throws Exception {
+  void respondsToFourLetterWordBeforeHalfClose(HalfClosingClient client) throws Exception {
     assertEquals("imok", text(client, ownPort(client), "ruok\n"));
     assertTrue(text(client, ownPort(client), "mntr\n").contains("zk_server_state\tstandalone\n"));
   }
 
-  /** More requests than the HTTP codec lets wait for a response. */
+  /** Sends more requests than the HTTP codec's pipelining limit. */
   @ParameterizedTest
   @EnumSource
-  void pipelinedHttpRequestsBeforeAPartialOne(HalfClosingClient client) throws Exception {
+  void respondsToPipelinedHttpRequestsBeforePartialRequest(HalfClosingClient client)
+      throws Exception {
     String requests = "GET /commands/ruok HTTP/1.1\r\n\r\n".repeat(200) + "GET /comm";
     String responses = text(client, adminPort(), requests);
     assertEquals(200, Pattern.compile("HTTP/1.1 200 OK").matcher(responses).results().count());
@@ -129,7 +137,7 @@ class HalfCloseTest {
 
   @ParameterizedTest
   @EnumSource
-  void aConnectionWithoutRequestsIsClosed(HalfClosingClient client) throws Exception {
+  void closesHalfClosedConnectionWithoutCompleteRequest(HalfClosingClient client) throws Exception {
     assertEquals("", text(client, adminPort(), "G"));
   }
 

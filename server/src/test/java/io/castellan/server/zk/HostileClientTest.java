@@ -46,13 +46,16 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that lie, break off, do not read, or come in crowds: each harms itself alone. */
-@SuppressWarnings("try") // a stock client's close() may be interrupted, and so may a test
+/**
+ * Tests that clients that send malformed frames, disconnect early, stop reading or open many
+ * connections do not affect other clients.
+ */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class HostileClientTest {
   @TempDir Path directory;
 
   @Test
-  void aLengthThatLiesClosesTheConnectionAndAllocatesNothing() throws Exception {
+  void invalidFrameLengthClosesConnection() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       for (int length : new int[] {-1, Integer.MIN_VALUE, Integer.MAX_VALUE, 0x100000}) {
         try (RawClient liar = server.raw()) {
@@ -65,7 +68,7 @@ class HostileClientTest {
   }
 
   @Test
-  void everyTruncatedOrMangledFirstFrameIsSurvived() throws Exception {
+  void survivesTruncatedOrCorruptConnectRequests() throws Exception {
     long seed = 20261121;
     Random random = new Random(seed);
     byte[] whole =
@@ -97,7 +100,7 @@ class HostileClientTest {
   }
 
   @Test
-  void anUnknownOperationIsAnsweredAndTheConnectionClosed() throws Exception {
+  void unknownOpcodeReturnsUnimplementedAndClosesConnection() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       try (RawClient client = connected(server)) {
         client.send(
@@ -111,7 +114,7 @@ class HostileClientTest {
         assertEquals(0, client.receiveAll().length);
       }
       try (RawClient client = connected(server)) {
-        // ZOOKEEPER-4858: a check outside a multi could corrupt a leader's pending view.
+        // ZOOKEEPER-4858: a check outside a multi could corrupt the leader's outstanding changes.
         client.send(1, OpCode.CHECK, new Check.Request("/", 0)::write);
         assertEquals(-6, client.receive().header().err());
         assertEquals(0, client.receiveAll().length);
@@ -120,7 +123,7 @@ class HostileClientTest {
   }
 
   @Test
-  void anUndecodableBodyIsAnsweredAndTheConnectionServesOn() throws Exception {
+  void undecodableBodyReturnsMarshallingErrorAndKeepsConnection() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
       client.send(1, OpCode.GET_DATA, writer -> writer.writeInt(Integer.MAX_VALUE));
@@ -131,7 +134,7 @@ class HostileClientTest {
   }
 
   @Test
-  void answersKeepTheOrderOfRequestsThatAreSentAtOnce() throws Exception {
+  void pipelinedRequestsGetResponsesInOrder() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
       ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -158,7 +161,7 @@ class HostileClientTest {
   }
 
   @Test
-  void aClientThatDoesNotReadItsEventsIsDroppedBeforeItFillsTheMemory() throws Exception {
+  void disconnectsClientThatDoesNotReadWatchEvents() throws Exception {
     String path = "/" + "n".repeat(60_000);
     try (TestServer server = TestServer.start(directory);
         RawClient lazy = connected(server);
@@ -167,7 +170,7 @@ class HostileClientTest {
       assertEquals(0, lazy.receive().header().err());
       busy.send(1, OpCode.CREATE, new Create.Request(path, null, Acl.OPEN, 0)::write);
       assertEquals(0, busy.receive().header().err());
-      // 60 kB an event: 32 MiB are there after some 560 of them, and the sockets hold some more.
+      // At 60 kB per event, about 560 events reach the 32 MiB limit; socket buffers hold some more.
       for (int i = 0; i < 1500; i++) {
         busy.send(2 + i, OpCode.SET_DATA, new SetData.Request(path, null, -1)::write);
         assertEquals(0, busy.receive().header().err());
@@ -176,7 +179,7 @@ class HostileClientTest {
       try {
         read = lazy.receiveAll().length;
       } catch (SocketException reset) {
-        assertTrue(read < 60_000L * 1500, "dropped in the middle of a frame");
+        assertTrue(read < 60_000L * 1500, "the connection was reset in the middle of a frame");
       }
       assertTrue(read < 60_000L * 1500, "read " + read);
       stillServes(server);
@@ -184,20 +187,21 @@ class HostileClientTest {
   }
 
   @Test
-  void whoSendsMoreThanLargeRequestsMayHaveIsDisconnected() throws Exception {
+  void disconnectsClientThatExceedsLargeRequestMaxBytes() throws Exception {
     Map<String, String> limits =
         Map.of("largeRequestThreshold", "1000", "largeRequestMaxBytes", "5000");
     try (TestServer server = TestServer.start(directory, limits)) {
       try (RawClient client = server.raw()) {
         client.connect(0, new byte[16], 10_000);
-        for (int xid = 1; xid <= 20; xid++) { // each has its answer before the next one comes
+        for (int xid = 1; xid <= 20; xid++) {
+          // only one large request is in flight at a time
           client.send(xid, OpCode.SET_DATA, new SetData.Request("/", new byte[2000], -1)::write);
           assertEquals(0, client.receive().header().err());
         }
         client.send(21, OpCode.SET_DATA, new SetData.Request("/", new byte[6000], -1)::write);
         client.awaitEnd();
       }
-      for (int i = 0; i < 3; i++) { // which are answered before they come to be requests
+      for (int i = 0; i < 3; i++) { // SASL requests bypass the request pipeline
         try (RawClient client = server.raw()) {
           client.connect(0, new byte[16], 10_000);
           client.send(1, OpCode.SASL, new Sasl.Request(new byte[2000])::write);
@@ -207,13 +211,16 @@ class HostileClientTest {
       try (RawClient client = server.raw()) {
         client.connect(0, new byte[16], 10_000);
         client.send(1, OpCode.SET_DATA, new SetData.Request("/", new byte[4000], -1)::write);
-        assertEquals(0, client.receive().header().err(), "what was refused counts no more");
+        assertEquals(
+            0,
+            client.receive().header().err(),
+            "rejected requests no longer count toward the limit");
       }
     }
   }
 
   @Test
-  void aClientMayAskForMoreAtOnceThanTheServerWouldKeepUnread() throws Exception {
+  void pipelinedReadsMayExceedUnreadOutputLimit() throws Exception {
     int times = 60;
     byte[] data = new byte[900_000];
     try (TestServer server = TestServer.start(directory);
@@ -234,7 +241,7 @@ class HostileClientTest {
   }
 
   @Test
-  void aWriteBehindItsCredentialsHasThemWhateverIsStillOnItsWay() throws Exception {
+  void pipelinedWriteUsesPrecedingAuthRequest() throws Exception {
     byte[] credentials = "bob:secret".getBytes(StandardCharsets.UTF_8);
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
@@ -253,7 +260,7 @@ class HostileClientTest {
   }
 
   @Test
-  void noMoreConnectionsFromOneAddressThanAreAllowed() throws Exception {
+  void enforcesMaxClientCnxns() throws Exception {
     try (TestServer server = TestServer.start(directory, Map.of("maxClientCnxns", "3"))) {
       List<RawClient> clients = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
@@ -274,7 +281,8 @@ class HostileClientTest {
           again.connect(0, new byte[16], 10_000);
           break;
         } catch (IOException notYet) {
-          assertTrue(System.nanoTime() < deadline, "no room within 10 s");
+          assertTrue(
+              System.nanoTime() < deadline, "the connection slot was not released within 10 s");
         }
       }
       for (RawClient client : clients) {
@@ -284,7 +292,7 @@ class HostileClientTest {
   }
 
   @Test
-  void aConnectionThatOpensNoSessionIsClosed() throws Exception {
+  void closesConnectionThatSendsNoConnectRequest() throws Exception {
     try (TestServer server =
             TestServer.start(directory, Map.of("nio.sessionlessCnxnTimeout", "200"));
         RawClient silent = server.raw()) {
@@ -293,7 +301,7 @@ class HostileClientTest {
   }
 
   @Test
-  void aClientOfThisProcessConnectsWithoutASocket() throws Exception {
+  void acceptsInProcessClientOverLocalTransport() throws Exception {
     byte[] first =
         RawClient.frameOf(new Connect.Request(0, 0, 10_000, 0, new byte[16], false)::write);
     var loops = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
@@ -323,9 +331,9 @@ class HostileClientTest {
   }
 
   @Test
-  void aWatchOfManyIsToldToEachOfThem() throws Exception {
+  void notifiesEveryClientWatchingSameZnode() throws Exception {
     int count = 300;
-    int patienceMs = 60_000; // the first of them says nothing until all are there
+    int patienceMs = 60_000; // the first client is idle until all have connected
     Map<String, String> patient = Map.of("maxSessionTimeout", Integer.toString(patienceMs));
     try (TestServer server = TestServer.start(directory, patient);
         ZooKeeper writer = server.client()) {

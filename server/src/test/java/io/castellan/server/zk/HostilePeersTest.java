@@ -31,8 +31,11 @@ import org.apache.zookeeper.admin.ZooKeeperAdmin;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Strangers who speak the protocol between servers well, and clients who ask for nonsense. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/**
+ * Tests well-formed but invalid input from unknown quorum peers, and invalid reconfig requests from
+ * clients.
+ */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class HostilePeersTest {
   private static final long STRANGER = 9;
   @TempDir Path directory;
@@ -53,9 +56,9 @@ class HostilePeersTest {
     return socket;
   }
 
-  /** Who looks for a leader goes by the newest configuration that it hears of. */
+  /** A LOOKING server normally adopts the newest configuration that it receives in a vote. */
   @Test
-  void aConfigurationInWhichNobodyDecidesIsNotTaken() throws Exception {
+  void ignoresVoteWhoseConfigHasNoPossibleQuorum() throws Exception {
     try (TestEnsemble ensemble = changeable()) {
       ensemble.start(1);
       try (Socket stranger = connect(ensemble.electionPort(1))) {
@@ -69,7 +72,8 @@ class HostilePeersTest {
                 "server.1=a:1:2\ngroup.1=1\nweight.1=-1\nversion=7fffffffffffffff")) {
           stranger.getOutputStream().write(vote(config));
         }
-        stranger.getInputStream().read(); // it answers who has no vote: all was looked at
+        // a reply to the non-voter shows the votes were read
+        stranger.getInputStream().read();
         ensemble.start(2);
         ensemble.awaitLeader();
       }
@@ -88,9 +92,9 @@ class HostilePeersTest {
         });
   }
 
-  /** The leader works out what is asked for before it knows whether the client may ask. */
+  /** The leader computes the requested configuration before it checks the client's permissions. */
   @Test
-  void aClientThatAsksForWeightsThatCannotBeIsRefused() throws Exception {
+  void rejectsReconfigWithInvalidWeights() throws Exception {
     try (TestEnsemble ensemble = changeable()) {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
@@ -112,9 +116,11 @@ class HostilePeersTest {
     }
   }
 
-  /** What learners say is kept until it is clear who leads, and so must be little. */
+  /**
+   * Learner packets are buffered until the election ends, so their number and size must be limited.
+   */
   @Test
-  void aLearnerThatDoesNotWaitForAnAnswerIsSentAway() throws Exception {
+  void disconnectsLearnerThatSendsPacketsBeforeLeaderInfo() throws Exception {
     try (TestEnsemble ensemble = changeable()) {
       ensemble.start(1);
       try (Socket stranger = connect(ensemble.quorumPort(1))) {
@@ -135,9 +141,12 @@ class HostilePeersTest {
     }
   }
 
-  /** A follower of the original passes on what it has not read, and is needed by others. */
+  /**
+   * An Apache ZooKeeper follower forwards writes without decoding them, so one client's malformed
+   * write must not disconnect the follower from the leader.
+   */
   @Test
-  void aClientsUnreadableWriteDoesNotCostItsServerTheLeader() throws Exception {
+  void malformedForwardedWriteDoesNotDisconnectFollower() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
         PlayedFollower follower = new PlayedFollower(ensemble, 1, 2)) {
       follower.follow();
@@ -150,7 +159,7 @@ class HostilePeersTest {
                 writer.writeLong(STRANGER);
                 writer.writeInt(cxid);
                 writer.writeInt(OpCode.MULTI.code());
-                writer.writeInt(OpCode.SET_ACL.code()); // which multis do not have
+                writer.writeInt(OpCode.SET_ACL.code()); // not allowed in a multi
                 writer.writeBoolean(false);
                 writer.writeInt(-1);
               }));
@@ -183,7 +192,9 @@ class HostilePeersTest {
   }
 
   /**
-   * @param data with its length; the list of identities comes after it, if there is to be an end
+   * Encodes a quorum packet.
+   *
+   * @param data writes the length-prefixed payload, which is followed by a null list of auth ids
    */
   private static byte[] packet(PacketType type, Consumer<JuteWriter> data) {
     return bytes(

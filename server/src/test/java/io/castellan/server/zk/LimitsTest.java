@@ -35,21 +35,21 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The largest of everything that a client may ask for, and the same after a restart. */
-@SuppressWarnings("try") // a stock client's close() may be interrupted, and so may a test
+/** Tests very large multis, ACLs, tree depths and sequence numbers, before and after a restart. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class LimitsTest {
   private static final int OPERATIONS = 100_000;
   private static final int LEVELS = 2000;
   private static final int NO_NODE = -101;
 
-  /** A session outlives the seconds that a busy machine takes for so much at once. */
+  /** The long session timeout gives a loaded machine time to process the large requests. */
   private static final Map<String, String> LARGE =
       Map.of("jute.maxbuffer", "8388608", "maxSessionTimeout", "60000");
 
   @TempDir Path directory;
 
   @Test
-  void aMultiOfAHundredThousandOperationsHappensAsOneAndOutlivesARestart() throws Exception {
+  void hugeMultiIsAtomicAndSurvivesRestart() throws Exception {
     long zxid;
     try (TestServer server = TestServer.start(directory, LARGE);
         RawClient client = connected(server)) {
@@ -61,7 +61,7 @@ class LimitsTest {
       assertEquals(zxid + 1, answer.header().zxid());
       assertEquals(OPERATIONS, Multi.Response.read(answer.body()).results().size());
     }
-    // With the limit that it had before: what was acknowledged is read nevertheless.
+    // The acknowledged transaction must be readable even with the default jute.maxbuffer.
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
       assertEquals(OPERATIONS, children(client, "/m"));
@@ -72,7 +72,7 @@ class LimitsTest {
   }
 
   @Test
-  void aMultiOfAHundredThousandOperationsThatFailsAtItsLastChangesNothing() throws Exception {
+  void hugeMultiThatFailsOnLastOperationChangesNothing() throws Exception {
     try (TestServer server = TestServer.start(directory, LARGE);
         RawClient client = connected(server)) {
       client.send(1, OpCode.CREATE, new Create.Request("/m", null, Acl.OPEN, 0)::write);
@@ -88,7 +88,7 @@ class LimitsTest {
   }
 
   @Test
-  void aListOfTenThousandIdentitiesIsKept() throws Exception {
+  void aclWithTenThousandEntriesSurvivesRestart() throws Exception {
     List<Acl> many =
         IntStream.range(0, 10_000)
             .mapToObj(i -> new Acl(1 + i % 31, new Id("digest", "user" + i + ":hash" + i)))
@@ -105,7 +105,7 @@ class LimitsTest {
       client.send(2, OpCode.SET_ACL, new SetAcl.Request("/acl", others, 0)::write);
       assertEquals(0, client.receive().header().err());
     }
-    for (int start = 0; start < 2; start++) { // from the log, then from a snapshot
+    for (int start = 0; start < 2; start++) { // recovers from the log, then from a snapshot
       try (TestServer server = TestServer.start(directory);
           RawClient client = connected(server)) {
         assertEquals(others, acl(client));
@@ -114,7 +114,7 @@ class LimitsTest {
   }
 
   @Test
-  void aTreeOfTwoThousandLevelsIsClimbedWrittenReadAndFelled() throws Exception {
+  void supportsTreeTwoThousandLevelsDeep() throws Exception {
     String deepest = "/d".repeat(LEVELS);
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server)) {
@@ -139,7 +139,7 @@ class LimitsTest {
   }
 
   @Test
-  void aSequenceThatOverflowsGoesOnAsWithAStockServer() throws Exception {
+  void sequenceNumberOverflowMatchesApacheZooKeeper() throws Exception {
     Path stock = Files.createDirectory(directory.resolve("stock"));
     Path ours = Files.createDirectory(directory.resolve("ours"));
     String expected;
@@ -157,7 +157,7 @@ class LimitsTest {
   private static final SnapshotSettings WITHOUT_DIGEST =
       new SnapshotSettings(false, false, SnapshotSettings.STOCK.compression());
 
-  /** A node whose children's counter is about to overflow. */
+  /** A snapshot with a znode whose cversion is about to overflow. */
   private static final class NearOverflow implements SnapshotSource {
     @Override
     public long zxid() {
@@ -185,7 +185,10 @@ class LimitsTest {
     }
   }
 
-  /** What creating sequential nodes answers, one after another. */
+  /**
+   * Creates six sequential znodes and returns their paths or error codes, followed by the parent's
+   * cversion.
+   */
   private static String sequence(int port) throws Exception {
     var events = new TestServer.Events();
     StringBuilder answers = new StringBuilder();
@@ -213,7 +216,7 @@ class LimitsTest {
     return new Multi.Request(parts);
   }
 
-  /** How many children a node has, -1 when there is no such node. */
+  /** Returns the znode's number of children, or -1 if it does not exist. */
   private static int children(RawClient client, String path) throws IOException {
     client.send(7, OpCode.EXISTS, new Exists.Request(path, false)::write);
     RawClient.Frame answer = client.receive();

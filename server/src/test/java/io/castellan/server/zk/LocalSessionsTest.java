@@ -13,8 +13,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sessions that only the server knows to which the client is connected. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/** Tests local sessions, which are known only to the server that the client is connected to. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class LocalSessionsTest {
   @TempDir Path directory;
 
@@ -33,7 +33,7 @@ class LocalSessionsTest {
   }
 
   @Test
-  void areNoBusinessOfTheOthers() throws Exception {
+  void localSessionIsNotGlobalAndCannotCreateEphemerals() throws Exception {
     try (TestEnsemble ensemble = start(false)) {
       for (long id = 1; id <= 3; id++) {
         try (ZooKeeper client = ensemble.client(id)) {
@@ -52,7 +52,7 @@ class LocalSessionsTest {
   }
 
   @Test
-  void becomeEverybodysForAnEphemeralNode() throws Exception {
+  void localSessionUpgradesToGlobalOnEphemeralCreate() throws Exception {
     try (TestEnsemble ensemble = start(true)) {
       for (long id = 1; id <= 3; id++) {
         String path = "/mine-" + id;
@@ -74,7 +74,7 @@ class LocalSessionsTest {
   }
 
   @Test
-  void endWhenTheirClientsAreNotHeardAnyMore() throws Exception {
+  void localSessionExpiresWithoutHeartbeats() throws Exception {
     try (TestEnsemble ensemble = start(false)) {
       for (long id = 1; id <= 3; id++) {
         try (RawClient silent = new RawClient(ensemble.port(id))) {

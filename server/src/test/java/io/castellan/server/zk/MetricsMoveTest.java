@@ -34,34 +34,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every metric that {@code mntr} tells is seen to move under a load that should move it, and what
- * it was before and after is printed. One that no load here moves fails the test.
+ * Tests that every metric in {@code mntr} increases under a suitable workload, and prints the
+ * values before and after. A metric that no workload exercises fails the test.
  */
 class MetricsMoveTest {
   private static final Set<String> NOT_MOVED_HERE =
       Set.of(
-          // Faults: DataDirectoriesTest damages logs, AdminServerTest asks for the impossible.
+          // Failure counters, covered by DataDirectoriesTest and AdminServerTest.
           "digest_mismatches_count",
           "snapshot_error_count",
           "snapshot_rate_limited_count",
           "restore_error_count",
           "restore_rate_limited_count",
           "restore_time",
-          // Of a moment, or of milliseconds that a quick disk does not take; the same events are
-          // counted by readlatency and updatelatency.
+          // Instantaneous values, or latencies that round to 0 ms on a fast disk. readlatency and
+          // updatelatency count the same events.
           "outstanding_requests",
           "avg_latency",
           "min_latency",
           "max_latency",
-          // A server alone has none.
+          // A standalone server has no local sessions.
           "local_sessions",
-          // Of clients on other machines; those on this one are counted beside them.
+          // Counts only remote clients; local clients have their own counter.
           "non_mtls_remote_conn_count");
 
   private static final List<String> PREFIXES =
       List.of("avg_", "min_", "max_", "sum_", "p50_", "p95_", "p99_", "p999_");
 
-  /** Gauges whose names look like parts of a summary. */
+  /** Gauges whose names look like the components of a summary. */
   private static final Set<String> GAUGES =
       Set.of(
           "avg_latency",
@@ -76,13 +76,13 @@ class MetricsMoveTest {
   @TempDir Path directory;
   private final Set<String> moved = new TreeSet<>();
 
-  /** What is done to a server. */
+  /** A workload to run against the server. */
   private interface Load {
     void run() throws Exception;
   }
 
   @Test
-  void everyMetricMovesUnderALoadThatShouldMoveIt() throws Exception {
+  void everyMetricIncreasesUnderMatchingWorkload() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       ZooKeeper client = server.client();
       create(client, "/before", CreateMode.PERSISTENT);
@@ -110,9 +110,9 @@ class MetricsMoveTest {
       Set<String> told = new TreeSet<>(mntr(server).keySet());
       told.removeAll(moved);
       told.removeAll(NOT_MOVED_HERE);
-      told.removeIf(name -> name.endsWith("_per_namespace")); // one of each kind has moved
-      assertEquals(Set.of(), kindsNotMoved(), "kinds of metrics of namespaces");
-      assertEquals(Set.of(), told, "metrics that no load here moves");
+      told.removeIf(name -> name.endsWith("_per_namespace")); // checked by kind below
+      assertEquals(Set.of(), kindsNotMoved(), "per-namespace metrics that no workload exercised");
+      assertEquals(Set.of(), told, "metrics that no workload exercised");
     }
   }
 
@@ -159,7 +159,10 @@ class MetricsMoveTest {
         CreateMode.PERSISTENT);
   }
 
-  /** One request at a time, and soon no tokens for sessions any more. */
+  /**
+   * Exercises the throttling metrics with a limit of one request in flight and few connection
+   * tokens.
+   */
   private void throttles(Path path) throws Exception {
     Map<String, String> settings =
         Map.of(
@@ -192,7 +195,8 @@ class MetricsMoveTest {
           "throttled_ops");
       Map<String, Double> before = mntr(server);
       while (stillStanding(before, mntr(server), "stale_replies", "stale_requests").size() > 0) {
-        pipeline(server, false); // the server is as quick as it likes to notice that we are gone
+        // repeat until the server sees the disconnect with requests still queued
+        pipeline(server, false);
       }
       awaitMove(
           server, before, () -> {}, "stale_requests", "stale_requests_dropped", "stale_replies");
@@ -200,7 +204,10 @@ class MetricsMoveTest {
     }
   }
 
-  /** Clients that do not speak TLS, and three that say nothing where two may. */
+  /**
+   * Exercises the TLS metrics with plaintext clients and with three stalled handshakes against a
+   * limit of two.
+   */
   private void handshakes(Path path) throws Exception {
     Path keys = Keytool.make(path.resolve("server.p12"), "CN=server", "");
     Map<String, String> settings = new TreeMap<>();
@@ -245,7 +252,7 @@ class MetricsMoveTest {
             }
           },
           "unsuccessful_handshake",
-          "non_mtls_local_conn_count"); // of whoever asks for metrics
+          "non_mtls_local_conn_count"); // counts the mntr connection
       moves(
           server,
           () -> {
@@ -274,7 +281,7 @@ class MetricsMoveTest {
     }
   }
 
-  /** Many writes at once; then the client goes without a word. */
+  /** Pipelines many writes, then disconnects without closing the session. */
   private static void pipeline(TestServer server, boolean answered) throws IOException {
     try (RawClient client = server.raw()) {
       client.connect(0, new byte[16], 20 * TestServer.TICK_MS);
@@ -296,7 +303,7 @@ class MetricsMoveTest {
     }
   }
 
-  /** Opens sessions until no token is left, and asks for a few more. */
+  /** Opens more sessions than the connection throttle has tokens for. */
   private static void exhaust(TestServer server) throws IOException {
     for (int i = 0; i < 60; i++) {
       try (RawClient client = server.raw()) {
@@ -421,7 +428,8 @@ class MetricsMoveTest {
             for (int i = 0; i < 8; i++) {
               many.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
             }
-            // Until the last has been turned away; the others would hold up whoever asks.
+            // Wait until the last connection is rejected, then close the rest so that mntr can
+            // connect.
             assertEquals(-1, many.get(many.size() - 1).getInputStream().read());
           } finally {
             for (Socket socket : many) {
@@ -444,7 +452,7 @@ class MetricsMoveTest {
     client.create(path, new byte[10], ZooDefs.Ids.OPEN_ACL_UNSAFE, mode);
   }
 
-  /** After a load, each of these is greater than it was before. */
+  /** Runs the workload and asserts that each named metric increases. */
   private void moves(TestServer server, Load load, String... names) throws Exception {
     awaitMove(server, mntr(server), load, names);
   }
@@ -457,7 +465,7 @@ class MetricsMoveTest {
     while (!still.isEmpty() && System.nanoTime() - deadline < 0) {
       still = stillStanding(before, mntr(server), names);
     }
-    assertEquals(Set.of(), still, "metrics that should have moved");
+    assertEquals(Set.of(), still, "metrics that did not increase");
     Map<String, Double> after = mntr(server);
     for (String name : names) {
       System.out.printf(
@@ -477,7 +485,7 @@ class MetricsMoveTest {
     return still;
   }
 
-  /** What {@code mntr} tells by now; a summary by how often something was added to it. */
+  /** Returns the current {@code mntr} values. A summary is represented by its sample count. */
   private static Map<String, Double> mntr(TestServer server) throws IOException {
     String text = "";
     long deadline = System.nanoTime() + PATIENCE_NANOS;
@@ -486,8 +494,10 @@ class MetricsMoveTest {
         client.sendBytes("mntr".getBytes(StandardCharsets.US_ASCII));
         text = new String(client.receiveAll(), StandardCharsets.UTF_8);
       } catch (SocketException turnedAway) {
-        // The server counts a crowd that was here until it has noticed that it went.
-        assertTrue(System.nanoTime() - deadline < 0, "turned away for too long");
+        // Closed connections count toward maxCnxns until the server notices that they are closed.
+        assertTrue(
+            System.nanoTime() - deadline < 0,
+            "mntr connections were still rejected at the timeout");
       }
     }
     Map<String, Double> metrics = new TreeMap<>();

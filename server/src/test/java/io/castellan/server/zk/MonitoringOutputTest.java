@@ -12,12 +12,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What monitoring tools read reflects the server's role, and clients cannot forge it. */
+/**
+ * Tests that monitoring output reflects the server's role and that clients cannot inject lines into
+ * it.
+ */
 class MonitoringOutputTest {
   @TempDir Path directory;
 
   @Test
-  void prometheusGaugesFollowTheRole() throws Exception {
+  void prometheusGaugesDependOnServerRole() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 2, 0)
             .with(
@@ -33,7 +36,7 @@ class MonitoringOutputTest {
       assertTrue(ensemble.prometheus(follower).contains("\nznode_count "));
 
       ensemble.stop(follower);
-      ensemble.await("the loss of the quorum", () -> ensemble.mode(leader).isEmpty());
+      ensemble.await("the leader to lose its quorum", () -> ensemble.mode(leader).isEmpty());
       String withoutQuorum = ensemble.prometheus(leader);
       assertFalse(withoutQuorum.contains("synced_followers"));
       assertFalse(withoutQuorum.contains("znode_count"));
@@ -42,7 +45,7 @@ class MonitoringOutputTest {
   }
 
   @Test
-  void aWatchPathCannotAddLinesToTheWatchLists() throws Exception {
+  void watchPathCannotInjectLinesIntoWchcOrWchp() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = server.raw()) {
       client.connect(0, new byte[16], 4_000);

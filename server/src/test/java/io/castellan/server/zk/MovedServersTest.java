@@ -14,8 +14,8 @@ import org.apache.zookeeper.admin.ZooKeeperAdmin;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that a new configuration gives other ports, or another role, while they run. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/** Tests reconfigurations that change a running server's ports or role. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class MovedServersTest {
   private static final String HERE = "127.0.0.1";
   @TempDir Path directory;
@@ -47,7 +47,7 @@ class MovedServersTest {
   }
 
   @Test
-  void voteAndLeadWhereTheConfigurationHasThem() throws Exception {
+  void serverVotesAndLeadsOnReconfiguredPorts() throws Exception {
     int quorumPort = Ports.free();
     int electionPort = Ports.free();
     try (TestEnsemble ensemble = changeable(3, 0)) {
@@ -58,9 +58,11 @@ class MovedServersTest {
       assertEquals(3, ensemble.awaitLeader());
 
       reconfigure(ensemble, 1, line(ensemble, 2, quorumPort, electionPort));
-      ensemble.await("new ports", () -> listens(HERE, quorumPort) && listens(HERE, electionPort));
       ensemble.await(
-          "the old ones to close",
+          "the new quorum and election ports to open",
+          () -> listens(HERE, quorumPort) && listens(HERE, electionPort));
+      ensemble.await(
+          "the old quorum and election ports to close",
           () -> !listens(HERE, ensemble.quorumPort(2)) && !listens(HERE, ensemble.electionPort(2)));
       ensemble.stop(3);
       assertEquals(2, ensemble.awaitLeader());
@@ -72,7 +74,7 @@ class MovedServersTest {
   }
 
   @Test
-  void leadObserversAsSoonAsTheyVote() throws Exception {
+  void promotedObserverOpensObserverMasterPort() throws Exception {
     int observerPort = Ports.free();
     try (TestEnsemble ensemble =
         changeable(2, 1).apart().with("observerMasterPort", Integer.toString(observerPort))) {
@@ -82,8 +84,9 @@ class MovedServersTest {
           "server.3=127.0.0.3:%d:%d:participant;127.0.0.1:%d"
               .formatted(ensemble.quorumPort(3), ensemble.electionPort(3), ensemble.port(3));
       reconfigure(ensemble, 1, own);
-      ensemble.await("a vote", () -> ensemble.mode(3).equals("follower"));
-      ensemble.await("a port for observers", () -> listens("127.0.0.3", observerPort));
+      ensemble.await(
+          "the observer to become a follower", () -> ensemble.mode(3).equals("follower"));
+      ensemble.await("the observer master port to open", () -> listens("127.0.0.3", observerPort));
       assertNull(ensemble.failure.get());
     }
   }

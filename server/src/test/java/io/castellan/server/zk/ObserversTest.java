@@ -17,15 +17,17 @@ import org.apache.zookeeper.admin.ZooKeeperAdmin;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Observers that are led by followers, and observers that keep nothing. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/**
+ * Tests observers that sync from an observer master, and observers that run with syncEnabled=false.
+ */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ObserversTest {
   private static final long OBSERVER = 4;
 
   @TempDir Path directory;
 
   @Test
-  void areLedByFollowersWhereTheseHaveAPortForIt() throws Exception {
+  void observerSyncsFromFollowerWhenObserverMasterPortIsSet() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 1)
             .apart()
@@ -45,8 +47,9 @@ class ObserversTest {
         ensemble.stop(first);
         long second = master(ensemble, ensemble.awaitLeader());
         assertEquals(6 - leader - first, second);
-        ensemble.await("connected again", () -> client.getState().isConnected());
-        ensemble.await("its session", () -> isThere(client, "/through"));
+        ensemble.await("the client to reconnect", () -> client.getState().isConnected());
+        ensemble.await(
+            "the session's ephemeral znode to be readable", () -> isThere(client, "/through"));
       }
       assertNull(ensemble.failure.get());
     }
@@ -60,11 +63,11 @@ class ObserversTest {
     }
   }
 
-  /** The follower that leads the observer. */
+  /** Waits until a follower is the observer's master and returns its id. */
   private static long master(TestEnsemble ensemble, long leader) throws InterruptedException {
     List<Long> followers = LongStream.of(1, 2, 3).filter(id -> id != leader).boxed().toList();
     ensemble.await(
-        "a follower that leads",
+        "a follower to become observer master",
         () -> followers.stream().anyMatch(id -> ensemble.metric(id, "synced_observers") == 1));
     return followers.stream()
         .filter(id -> ensemble.metric(id, "synced_observers") == 1)
@@ -73,7 +76,7 @@ class ObserversTest {
   }
 
   @Test
-  void keepNothingIfTheyAreToldSoAndAskForItAgain() throws Exception {
+  void observerWithSyncDisabledWritesNoLogAndResyncsOnRestart() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 1).with("syncEnabled", "false")) {
       ensemble.startAll();
       ensemble.awaitLeader();
@@ -95,9 +98,12 @@ class ObserversTest {
     }
   }
 
-  /** What it had only in memory must not be missing from what it answers for. */
+  /**
+   * A voter's acknowledgements must also cover the transactions that it held only in memory as an
+   * observer.
+   */
   @Test
-  void haveEverythingOnTheirDisksBeforeTheyVote() throws Exception {
+  void observerWithSyncDisabledPersistsStateWhenPromotedToVoter() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 1)
             .with("syncEnabled", "false")
@@ -117,7 +123,8 @@ class ObserversTest {
                 + ":participant;127.0.0.1:"
                 + ensemble.port(OBSERVER);
         admin.reconfigure("server.4=127.0.0.1:" + places, null, null, -1, null);
-        ensemble.await("a vote", () -> ensemble.mode(OBSERVER).equals("follower"));
+        ensemble.await(
+            "the observer to become a follower", () -> ensemble.mode(OBSERVER).equals("follower"));
         admin.create("/after", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       }
       ensemble.stop(OBSERVER);

@@ -36,8 +36,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that are right, and do it otherwise than most. */
-@SuppressWarnings("try") // a stock client's close() may be interrupted, and so may a test
+/** Tests clients that follow the protocol in unusual ways. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class OddClientsTest {
   private static final int PINGS = 20_000;
   private static final int IDLE = 5000;
@@ -45,7 +45,7 @@ class OddClientsTest {
   @TempDir Path directory;
 
   @Test
-  void aClientMaySendByteByByte() throws Exception {
+  void acceptsRequestsSentOneByteAtATime() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = server.raw()) {
       byte[] connect =
@@ -62,7 +62,7 @@ class OddClientsTest {
   }
 
   @Test
-  void aHandshakeWithoutTheReadOnlyFlagIsAnsweredWithoutIt() throws Exception {
+  void connectResponseOmitsReadOnlyFlagWhenRequestOmitsIt() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       try (RawClient old = server.raw()) {
         old.send(new Connect.Request(0, 0, 10_000, 0, new byte[16], null)::write);
@@ -78,7 +78,7 @@ class OddClientsTest {
   }
 
   @Test
-  void aFloodOfPingsIsAnsweredToTheLast() throws Exception {
+  void respondsToEveryPingInFlood() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = connected(server);
         RawClient other = connected(server)) {
@@ -99,7 +99,7 @@ class OddClientsTest {
   }
 
   @Test
-  void whoStopsSendingStillGetsWhatWasAskedForOrIsClosed() throws Exception {
+  void closesHalfClosedConnectionsAndKeepsServing() throws Exception {
     try (TestServer server = TestServer.start(directory)) {
       for (int i = 0; i < 20; i++) {
         try (RawClient client = connected(server)) {
@@ -122,7 +122,7 @@ class OddClientsTest {
   }
 
   @Test
-  void aClientMayComeByIpv6() throws Exception {
+  void acceptsIpv6Client() throws Exception {
     assumeTrue(hasIpv6(), "no IPv6 loopback on this machine");
     try (TestServer server = TestServer.start(directory, Map.of("clientPortAddress", "::1"));
         Socket socket = new Socket(ipv6Loopback(), server.port())) {
@@ -147,8 +147,8 @@ class OddClientsTest {
   }
 
   @Test
-  void aClientWithManyWatchesIsToldOfEachThatItMissed() throws Exception {
-    // Its client sends them in several requests of at most 128 KiB (ZOOKEEPER-706).
+  void reconnectingClientWithManyWatchesReceivesEveryMissedEvent() throws Exception {
+    // The client re-registers its watches in several requests of at most 128 KiB (ZOOKEEPER-706).
     int count = 1500;
     String root = "/" + "long".repeat(40);
     TestServer.Events events = new TestServer.Events();
@@ -160,7 +160,8 @@ class OddClientsTest {
       for (int i = 0; i < count; i++) {
         String path = root + "/n" + i;
         watcher.exists(
-            path, true, (code, name, context, stat) -> {}, null); // in order, so the last is all
+            // the blocking call below waits for all of these
+            path, true, (code, name, context, stat) -> {}, null);
         expected.add("NodeCreated " + path);
       }
       watcher.exists(root, false);
@@ -184,7 +185,7 @@ class OddClientsTest {
   }
 
   @Test
-  void aClientBelowARootSeesNothingElse() throws Exception {
+  void chrootClientSeesOnlyItsSubtree() throws Exception {
     TestServer.Events events = new TestServer.Events();
     try (TestServer server = TestServer.start(directory);
         ZooKeeper above = server.client()) {
@@ -200,7 +201,7 @@ class OddClientsTest {
   }
 
   @Test
-  void thousandsThatDoNothingCostNobodyAnything() throws Exception {
+  void idleConnectionsDoNotSlowDownOtherClients() throws Exception {
     assumeTrue(
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             && unix.getMaxFileDescriptorCount() - unix.getOpenFileDescriptorCount()
@@ -221,9 +222,9 @@ class OddClientsTest {
       for (SocketChannel channel : idle) {
         ByteBuffer answer = ByteBuffer.allocate(41);
         while (answer.hasRemaining() && channel.read(answer) >= 0) {
-          // until the whole answer is there
+          // read the whole connect response
         }
-        assertTrue(answer.getInt(8) > 0, "a session");
+        assertTrue(answer.getInt(8) > 0, "the negotiated session timeout is positive");
       }
       try (RawClient client = connected(server)) {
         long startNanos = System.nanoTime();
@@ -232,7 +233,8 @@ class OddClientsTest {
           assertEquals(0, client.receive().header().err());
         }
         long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-        assertTrue(ms < 5000, () -> "100 reads beside " + IDLE + " connections: " + ms + " ms");
+        assertTrue(
+            ms < 5000, () -> "100 reads with " + IDLE + " idle connections took " + ms + " ms");
       }
     } finally {
       for (SocketChannel channel : idle) {

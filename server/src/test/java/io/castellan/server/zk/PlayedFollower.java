@@ -16,8 +16,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * A voter that a test plays over real sockets, so that it can fall silent at any point: it votes
- * for whoever calls it, whose number must be the larger one, and follows.
+ * A follower that a test drives over real sockets, so that it can stop responding at any point. It
+ * votes for the server that connects to its election port, which must have the higher id, and then
+ * follows that server.
  */
 final class PlayedFollower implements AutoCloseable {
   private static final int PATIENCE_MS = 60_000;
@@ -32,9 +33,10 @@ final class PlayedFollower implements AutoCloseable {
   private long round;
 
   /**
-   * Waits for the leader's call, votes for it, and connects to it.
+   * Starts the future leader, accepts its election connection, echoes its vote, and connects to its
+   * quorum port.
    *
-   * @param id its own number
+   * @param id this follower's server id
    */
   PlayedFollower(TestEnsemble ensemble, long id, long leader) throws IOException {
     this.id = id;
@@ -43,7 +45,7 @@ final class PlayedFollower implements AutoCloseable {
     ensemble.start(leader);
     votes = patient(electionPort.accept());
     heardVotes = new DataInputStream(votes.getInputStream());
-    heardVotes.skipNBytes(2 * Long.BYTES); // the form of the hello, and who it is
+    heardVotes.skipNBytes(2 * Long.BYTES); // protocol version and server id
     heardVotes.skipNBytes(heardVotes.readInt());
     byte[] vote = readVote();
     votes.getOutputStream().write(bytes(writer -> writer.writeBuffer(vote)));
@@ -62,7 +64,9 @@ final class PlayedFollower implements AutoCloseable {
     return vote;
   }
 
-  /** Promises the leader's epoch, and reads its history up to the end. */
+  /**
+   * Acknowledges the leader's epoch and reads the sync packets up to NEWLEADER, which it returns.
+   */
   QuorumPacket takeHistory() throws IOException {
     LearnerIntroduction introduction = new LearnerIntroduction(id, LearnerIntroduction.ZAB_1_0, 0L);
     say(PacketType.FOLLOWER_INFO, 0, bytes(introduction::write));
@@ -71,7 +75,7 @@ final class PlayedFollower implements AutoCloseable {
     return hear(PacketType.NEW_LEADER);
   }
 
-  /** Takes the history, and follows. */
+  /** Syncs with the leader, acknowledges NEWLEADER and waits for UPTODATE. */
   void follow() throws IOException {
     say(PacketType.ACK, takeHistory().zxid(), new byte[0]);
     hear(PacketType.UP_TO_DATE);
@@ -90,13 +94,13 @@ final class PlayedFollower implements AutoCloseable {
                 }));
   }
 
-  /** Reads up to a packet of a type, and shows the leader meanwhile that this one is alive. */
+  /** Reads packets until one of the given type arrives, responding to PINGs in the meantime. */
   QuorumPacket hear(PacketType wanted) throws IOException {
     while (true) {
       int type = heard.readInt();
       long zxid = heard.readLong();
       byte[] data = heard.readNBytes(Math.max(0, heard.readInt()));
-      heard.skipNBytes(Integer.BYTES); // no identities
+      heard.skipNBytes(Integer.BYTES); // the empty list of auth ids
       if (type == wanted.code()) {
         return QuorumPacket.of(wanted, zxid, data);
       } else if (type == PacketType.PING.code()) {
@@ -105,7 +109,7 @@ final class PlayedFollower implements AutoCloseable {
     }
   }
 
-  /** Waits until the leader looks for another one. */
+  /** Waits until the leader starts a new election. */
   void awaitNextElection() throws IOException {
     long before = round;
     while (round == before) {

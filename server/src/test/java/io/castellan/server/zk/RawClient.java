@@ -17,16 +17,16 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.function.Consumer;
 
-/** A client that says exactly what a test wants said, frame by frame. */
+/** A ZooKeeper test client that sends and receives raw frames. */
 final class RawClient implements AutoCloseable {
   private static final int READ_TIMEOUT_MS = 60_000;
 
   private final Socket socket;
   private final DataInputStream in;
 
-  /** A frame from the server: header, and what follows it. */
+  /** A frame from the server: the reply header and a reader positioned at the body. */
   record Frame(ReplyHeader header, JuteReader body) {
-    /** A watch event in words. */
+    /** Decodes the body as a watch event and returns its type and path. */
     String event() {
       WatcherEvent event = WatcherEvent.read(body);
       return event.type() + " " + event.path();
@@ -83,24 +83,24 @@ final class RawClient implements AutoCloseable {
     return new Frame(ReplyHeader.read(reader), reader);
   }
 
-  /** A frame as it came, without its length. */
+  /** Returns the next frame undecoded, without its length prefix. */
   ByteBuf receiveFrame() throws IOException {
     return readFrame();
   }
 
-  /** The rest of what the server says, until it closes the connection. */
+  /** Returns all remaining bytes up to the point where the server closes the connection. */
   byte[] receiveAll() throws IOException {
     return in.readAllBytes();
   }
 
-  /** Tell the server that nothing more will come, unless it has closed the connection already. */
+  /** Half-closes the socket, unless its output is already shut down. */
   void endOutput() throws IOException {
     if (!socket.isOutputShutdown()) {
       socket.shutdownOutput();
     }
   }
 
-  /** Wait until the server has closed the connection, in whatever way. */
+  /** Waits until the server closes or resets the connection. */
   void awaitEnd() throws IOException {
     try {
       in.readAllBytes();

@@ -18,11 +18,11 @@ import org.apache.zookeeper.ZooKeeper.States;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that has lost its quorum, and clients that would rather read there than not at all. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/** Tests read-only mode on a server that has lost its quorum. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ReadOnlyModeTest {
   @Test
-  void letsThoseReadWhoAskedForNoMore(@TempDir Path directory) throws Exception {
+  void servesReadOnlyClientsWithoutQuorum(@TempDir Path directory) throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).withProperty("readonlymode.enabled", "true")) {
       ensemble.startAll();
@@ -33,16 +33,18 @@ class ReadOnlyModeTest {
       assertEquals("rw", ensemble.word(1, "isro"));
       ensemble.stop(2);
       ensemble.stop(3);
-      ensemble.await("readers", () -> ensemble.word(1, "isro").equals("ro"));
+      ensemble.await("read-only mode", () -> ensemble.word(1, "isro").equals("ro"));
       assertEquals("read-only", ensemble.mode(1));
       assertTrue(ensemble.word(1, "srvr").contains("READ-ONLY mode; serving only read-only"));
       try (ZooKeeper reader = reader(ensemble)) {
-        ensemble.await("a reader", () -> reader.getState() == States.CONNECTEDREADONLY);
+        ensemble.await(
+            "the client to connect read-only", () -> reader.getState() == States.CONNECTEDREADONLY);
         assertArrayEquals(new byte[] {1}, reader.getData("/kept", false, null));
         refusesToChange(reader);
         ensemble.start(2);
         ensemble.awaitLeader();
-        ensemble.await("a writer", () -> reader.getState() == States.CONNECTED);
+        ensemble.await(
+            "the client to reconnect read-write", () -> reader.getState() == States.CONNECTED);
         reader.create("/again", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         assertNotNull(reader.exists("/again", false));
       }

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A small request cannot cause a huge response or huge work; the default limits reject it. */
+/**
+ * Tests that the default limits reject small requests that would cause a huge response or a huge
+ * amount of work.
+ */
 class RequestLimitsTest {
   private TestServer server;
   private ZooKeeper client;
@@ -50,7 +53,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void multiReadOfOneLargeNodeManyTimesIsRejected() throws Exception {
+  void rejectsMultiReadThatRepeatsLargeZnode() throws Exception {
     client.create("/big", new byte[500_000], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     assertThrows(
         KeeperException.BadArgumentsException.class,
@@ -60,7 +63,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void multiReadOfOneLongChildListManyTimesIsRejected() throws Exception {
+  void rejectsMultiReadThatRepeatsLongChildList() throws Exception {
     client.multi(
         IntStream.range(0, 1_000).mapToObj(i -> create("/" + "n".repeat(100) + i)).toList());
     assertThrows(
@@ -71,7 +74,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void expansionOfAuthIsLimitedPerRequest() throws Exception {
+  void limitsAuthAclExpansionPerRequest() throws Exception {
     for (int i = 0; i < 100; i++) {
       client.addAuthInfo("digest", ("user" + i + ":secret").getBytes(StandardCharsets.UTF_8));
     }
@@ -93,10 +96,11 @@ class RequestLimitsTest {
   }
 
   @Test
-  void identitiesOfAConnectionAreLimited() throws Exception {
+  void limitsAuthIdsPerConnection() throws Exception {
     try (RawClient raw = server.raw()) {
       raw.connect(0, new byte[16], 4_000);
-      for (int i = 1; i < ZooRequestLimits.DEFAULT.maxIdentities(); i++) { // the address is one
+      for (int i = 1; i < ZooRequestLimits.DEFAULT.maxIdentities(); i++) {
+        // the ip id counts as one
         assertEquals(KeeperError.OK.code(), addAuth(raw, "user" + i));
       }
       assertEquals(KeeperError.OK.code(), addAuth(raw, "user1"));
@@ -109,7 +113,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void aMultiCannotRecountASubtreeWithoutBound() throws Exception {
+  void limitsQuotaRecountsPerMulti() throws Exception {
     client.multi(List.of(create("/t"), create("/zookeeper/quota/t")));
     client.multi(IntStream.range(0, 2_000).mapToObj(i -> create("/t/" + i)).toList());
     String stats = "/zookeeper/quota/t/zookeeper_stats";
@@ -141,7 +145,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void descendantCountsFollowEveryChange() throws Exception {
+  void getAllChildrenNumberReflectsEveryChange() throws Exception {
     client.multi(
         List.of(
             create("/a"), create("/a/Aa"), create("/a/BB"), create("/a/Aa/x"), create("/a/BB/y")));

@@ -14,8 +14,11 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who decides, who has clients and who is let in, in ensembles that are told so. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/**
+ * Tests the ensemble options for hierarchical quorums, leaderServes and quorum TLS certificate
+ * reloading.
+ */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class RolesTest {
   @TempDir Path directory;
 
@@ -25,9 +28,9 @@ class RolesTest {
     }
   }
 
-  /** Two of five servers are a quorum when they weigh more than the rest of each group. */
+  /** Two of five servers form a quorum if each holds the majority of its group's weight. */
   @Test
-  void weightsDecideWithinGroupsAndGroupsAmongOneAnother() throws Exception {
+  void hierarchicalQuorumUsesGroupsAndWeights() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 5, 0)
             .with("group.1", "1:2:3")
@@ -45,7 +48,7 @@ class RolesTest {
       ensemble.start(4);
       ensemble.awaitLeader();
       ensemble.stop(5);
-      ensemble.await("the others to notice", () -> ensemble.leader() == 0);
+      ensemble.await("the remaining servers to have no leader", () -> ensemble.leader() == 0);
       ensemble.start(5);
       ensemble.awaitLeader();
       write(ensemble, 4, "/again");
@@ -54,7 +57,7 @@ class RolesTest {
   }
 
   @Test
-  void aLeaderWithoutClientsAnswersAdministratorsAlone() throws Exception {
+  void leaderWithLeaderServesOffRespondsOnlyToAdminCommands() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 2, 0)
             .with("leaderServes", "no")
@@ -62,7 +65,7 @@ class RolesTest {
             .with("admin.serverAddress", "127.0.0.1")
             .with("admin.serverPort", "0")) {
       ensemble.startAll();
-      ensemble.await("a follower", () -> ensemble.mode(1).equals("follower"));
+      ensemble.await("server 1 to become a follower", () -> ensemble.mode(1).equals("follower"));
       write(ensemble, 1, "/through-the-follower");
 
       assertTrue(ensemble.word(2, "srvr").contains("not currently serving requests"));
@@ -74,9 +77,9 @@ class RolesTest {
     }
   }
 
-  /** New certificates are in use as soon as they are in their files, without a restart. */
+  /** Replaced key store files take effect without a restart. */
   @Test
-  void membersTakeNewCertificatesWhileTheyRun() throws Exception {
+  void reloadsQuorumCertificatesWithoutRestart() throws Exception {
     Path keys = directory.resolve("keys.p12");
     Keytool.make(keys, "CN=first", "ip:127.0.0.1");
     try (TestEnsemble ensemble =

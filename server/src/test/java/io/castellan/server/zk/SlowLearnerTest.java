@@ -13,8 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A learner behind a slow network, or one that hangs. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/** Tests learners that sync over a slow network or hang during sync. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class SlowLearnerTest {
   private static final int NODES = 8;
   private static final int NODE_BYTES = 900_000;
@@ -22,10 +22,13 @@ class SlowLearnerTest {
 
   @TempDir Path directory;
 
-  /** It takes seven seconds, and nobody may be silent for more than five. */
+  /**
+   * The sync takes about seven seconds, while initLimit and syncLimit together allow five seconds
+   * of silence.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void getsAHistoryThatTakesLongerThanAnyLimit(boolean wholeState) throws Exception {
+  void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean wholeState) throws Exception {
     TestEnsemble made = new TestEnsemble(directory, 3, 0);
     try (SlowWire wire = new SlowWire(made.quorumPort(2), BYTES_PER_SECOND);
         TestEnsemble ensemble =
@@ -58,9 +61,12 @@ class SlowLearnerTest {
     }
   }
 
-  /** Its heartbeats still find room in the sockets' buffers, for a quarter of an hour. */
+  /**
+   * The leader cannot rely on a failed write, because its PINGs keep fitting in the socket buffers
+   * for many minutes.
+   */
   @Test
-  void isNotWaitedForOnceItHangsWithTheWholeHistory() throws Exception {
+  void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
         PlayedFollower follower = new PlayedFollower(ensemble, 1, 2)) {
       follower.takeHistory();

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
-/** A port of this machine that leads to another one, from which not much comes back at a time. */
+/** A loopback TCP proxy that limits the bandwidth from the target back to the client. */
 final class SlowWire implements AutoCloseable {
   private static final int CHUNK_BYTES = 16 * 1024;
 
@@ -21,7 +21,9 @@ final class SlowWire implements AutoCloseable {
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param bytesPerSecond that come from the target
+   * Starts the proxy.
+   *
+   * @param bytesPerSecond the bandwidth limit for data from the target
    */
   SlowWire(int target, int bytesPerSecond) throws IOException {
     this.target = target;
@@ -38,7 +40,8 @@ final class SlowWire implements AutoCloseable {
     while (true) {
       Socket near = opened(listener.accept());
       Socket far = opened(new Socket());
-      far.setReceiveBufferSize(CHUNK_BYTES); // else all of it is under way at once
+      // otherwise the socket buffer absorbs everything
+      far.setReceiveBufferSize(CHUNK_BYTES);
       far.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
       start(() -> near.getInputStream().transferTo(far.getOutputStream()));
       start(() -> carry(far, near));
@@ -72,10 +75,10 @@ final class SlowWire implements AutoCloseable {
               try {
                 task.run();
               } catch (IOException closed) {
-                // by one side or the other
+                // either side closed the connection
               }
             },
-            "slow-wire");
+            "throttling-proxy");
     thread.setDaemon(true);
     thread.start();
   }

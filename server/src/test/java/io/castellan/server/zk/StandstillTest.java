@@ -14,23 +14,26 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes stand still because a voter does not say that it has them. */
+/** Tests a leader whose writes stall because a follower does not acknowledge proposals. */
 class StandstillTest {
   private static final int LIMIT = 10;
   private static final int PING_XID = -2;
 
   @TempDir Path directory;
 
-  /** They are needed: who is not read cannot tell that it is alive. */
+  /**
+   * If the server stopped reading from idle clients, their pings would be missed and their sessions
+   * would expire.
+   */
   @Test
-  void clientsThatWaitForNothingAreHeardHoweverManyWritesWait() throws Exception {
+  void servesIdleClientsWhileOutstandingLimitIsExceeded() throws Exception {
     try (TestEnsemble ensemble =
             new TestEnsemble(directory, 2, 0)
                 .with("globalOutstandingLimit", String.valueOf(LIMIT))
                 .with("syncLimit", "1000");
         PlayedFollower follower = new PlayedFollower(ensemble, 1, 2)) {
       follower.follow();
-      ensemble.await("clients are let in", () -> ensemble.mode(2).equals("leader"));
+      ensemble.await("the leader to serve clients", () -> ensemble.mode(2).equals("leader"));
       try (RawClient busy = connected(ensemble, follower);
           RawClient idle = connected(ensemble, follower)) {
         for (int i = 0; i <= LIMIT; i++) {

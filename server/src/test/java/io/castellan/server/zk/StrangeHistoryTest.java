@@ -17,14 +17,16 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What another ensemble has left, put in the place of a member's own data directory. */
-@SuppressWarnings("try") // closing a client may be interrupted
+/** Tests a server whose data directory was replaced with one from another ensemble. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class StrangeHistoryTest {
   @TempDir Path directory;
 
-  /** At an election it would win over what all others have. */
+  /**
+   * A server with the later epoch would win the next election and overwrite the ensemble's data.
+   */
   @Test
-  void ofALaterEpochEndsTheServerAndNotTheEnsemble() throws Exception {
+  void foreignDataWithLaterEpochStopsOnlyThatServer() throws Exception {
     leaveElsewhere(3, 1);
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).with("initLimit", "15").with("syncLimit", "10")) {
@@ -35,7 +37,7 @@ class StrangeHistoryTest {
       ensemble.stop(stranger);
       takeFromElsewhere(ensemble.data(stranger));
       ensemble.start(stranger);
-      ensemble.await("its end", () -> ensemble.failure.get() != null);
+      ensemble.await("the server with foreign data to fail", () -> ensemble.failure.get() != null);
       String why = String.valueOf(ensemble.failure.get());
       assertTrue(why.contains("Either the directory is another ensemble's"), why);
       ensemble.stop(stranger);
@@ -47,9 +49,9 @@ class StrangeHistoryTest {
     }
   }
 
-  /** Its transactions have the numbers of others that the ensemble has. */
+  /** The foreign transactions have the same zxids as different transactions of this ensemble. */
   @Test
-  void ofTheSameEpochIsReplacedOnceItShows() throws Exception {
+  void foreignDataWithSameEpochIsReplacedAfterDigestMismatch() throws Exception {
     leaveElsewhere(1, 4);
     try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0)) {
       ensemble.startAll();
@@ -64,7 +66,8 @@ class StrangeHistoryTest {
       ensemble.awaitLeader();
       create(ensemble, leader, "/later");
       ensemble.await(
-          "one tree", () -> children(ensemble, stranger).equals(children(ensemble, leader)));
+          "the server to have the leader's znodes",
+          () -> children(ensemble, stranger).equals(children(ensemble, leader)));
       assertEquals(8, children(ensemble, stranger).size());
       assertEquals(leader, ensemble.awaitLeader());
       assertNull(ensemble.failure.get());
@@ -75,7 +78,7 @@ class StrangeHistoryTest {
     return directory.resolve("elsewhere");
   }
 
-  /** The files of an ensemble that has had so many leaders, and a few nodes. */
+  /** Runs a second ensemble for the given number of epochs, creating a few znodes in each. */
   private void leaveElsewhere(int epochs, int nodes) throws Exception {
     try (TestEnsemble other = new TestEnsemble(elsewhere(), 3, 0)) {
       for (int epoch = 0; epoch < epochs; epoch++) {
@@ -114,11 +117,11 @@ class StrangeHistoryTest {
       ensemble.awaitLeader();
       create(ensemble, id, path);
     } catch (KeeperException.NodeExistsException e) {
-      return; // the attempt before has arrived
+      return; // an earlier attempt succeeded
     }
   }
 
-  /** Empty while the server cannot say. */
+  /** Returns the root's sorted children, or an empty list while the server is unavailable. */
   private static List<String> children(TestEnsemble ensemble, long id) {
     try (ZooKeeper client = ensemble.client(id)) {
       return client.getChildren("/", false).stream().sorted().toList();

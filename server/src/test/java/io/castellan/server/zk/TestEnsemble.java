@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
-/** Servers of our own that are an ensemble, in this process, on free ports. */
+/** An in-process ensemble of Castellan ZooKeeper servers on free ports. */
 final class TestEnsemble implements AutoCloseable {
   static final int TICK_MS = 200;
   private static final long LIMIT_MS = 30_000;
@@ -44,7 +44,7 @@ final class TestEnsemble implements AutoCloseable {
   private final Map<Long, Transport> transports = new TreeMap<>();
   private final Map<Long, ZooKeeperServer> servers = new TreeMap<>();
 
-  /** An ensemble none of which runs. */
+  /** Configures an ensemble without starting any server. */
   TestEnsemble(Path directory, int voters, int observers) throws IOException {
     this.directory = directory;
     int count = voters + observers;
@@ -59,7 +59,9 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** Each server on an address of its own, so that all can have the same port. */
+  /**
+   * Gives each server its own loopback address, so that all servers can use the same port number.
+   */
   TestEnsemble apart() {
     lines.replaceAll(
         (key, value) ->
@@ -69,7 +71,7 @@ final class TestEnsemble implements AutoCloseable {
     return this;
   }
 
-  /** What a server's admin server answers to a command. */
+  /** Runs an AdminServer command on a server and returns the response body. */
   String admin(long id, String command) throws IOException {
     InetSocketAddress address =
         Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).adminAddress());
@@ -79,7 +81,7 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** The text of a server's Prometheus endpoint. */
+  /** Returns the output of a server's Prometheus endpoint. */
   String prometheus(long id) throws IOException {
     InetSocketAddress address =
         Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).prometheusAddress());
@@ -89,7 +91,7 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** A number that {@code mntr} tells, 0 while it tells none. */
+  /** Returns the value of an {@code mntr} metric, or 0 if it is not reported. */
   long metric(long id, String name) {
     return word(id, "mntr")
         .lines()
@@ -98,25 +100,25 @@ final class TestEnsemble implements AutoCloseable {
         .sum();
   }
 
-  /** A line of every zoo.cfg. */
+  /** Sets a zoo.cfg key on every server. */
   TestEnsemble with(String key, String value) {
     lines.put(key, value);
     return this;
   }
 
-  /** A system property of every server. */
+  /** Sets a system property for every server. */
   TestEnsemble withProperty(String key, String value) {
     properties.put(key, value);
     return this;
   }
 
-  /** Each server knows every other one by two addresses, and finds it at the second only. */
+  /** Configures two addresses for every peer, of which only the second is reachable. */
   TestEnsemble withDeadAddresses() {
     deadAddresses = true;
     return with("multiAddress.enabled", "true");
   }
 
-  /** Learners reach a server, where it leads, by another port. */
+  /** Makes learners connect to the given port instead of the server's quorum port. */
   TestEnsemble behind(long id, int port) {
     detours.put(id, port);
     return this;
@@ -189,12 +191,12 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** The port on which a server leads. */
+  /** Returns the port on which the server accepts learners when it leads. */
   int quorumPort(long id) {
     return peerPort(id, 1);
   }
 
-  /** The port on which it votes. */
+  /** Returns the server's leader election port. */
   int electionPort(long id) {
     return peerPort(id, 2);
   }
@@ -213,7 +215,9 @@ final class TestEnsemble implements AutoCloseable {
     return String.join(",", all);
   }
 
-  /** What {@code srvr} says a server is; empty while it says nothing. */
+  /**
+   * Returns the mode that {@code srvr} reports, or an empty string if the server is not serving.
+   */
   String mode(long id) {
     for (String line : word(id, "srvr").split("\n", -1)) {
       if (line.startsWith("Mode: ")) {
@@ -233,7 +237,7 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** The server that leads, 0 while there is none. */
+  /** Returns the leader's id, or 0 if there is no leader. */
   long leader() {
     for (long id : servers.keySet()) {
       if (mode(id).equals("leader")) {
@@ -243,17 +247,19 @@ final class TestEnsemble implements AutoCloseable {
     return 0;
   }
 
-  /** A stock client of one server, connected. */
+  /** Returns an Apache ZooKeeper client that is connected to the given server. */
   ZooKeeper client(long id) throws Exception {
     ZooKeeper client = new ZooKeeper("127.0.0.1:" + port(id), 20_000, event -> {});
-    await("connected", () -> client.getState().isConnected());
+    await("the client to connect", () -> client.getState().isConnected());
     return client;
   }
 
-  /** Waits until one leads and all others that run have it for their leader. */
+  /**
+   * Waits until there is a leader and every running server is serving, and returns the leader's id.
+   */
   long awaitLeader() throws InterruptedException {
     await(
-        "a leader of " + servers.keySet(),
+        "a leader among servers " + servers.keySet(),
         () ->
             leader() != 0
                 && servers.keySet().stream()
@@ -265,13 +271,13 @@ final class TestEnsemble implements AutoCloseable {
     long untilNanos = System.nanoTime() + LIMIT_MS * 1_000_000;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - untilNanos > 0) {
-        throw new AssertionError("not within " + LIMIT_MS + " ms: " + what);
+        throw new AssertionError("Timed out after " + LIMIT_MS + " ms waiting for " + what);
       }
       pause(20);
     }
   }
 
-  /** Gives the servers time before the next look. */
+  /** Sleeps between polls. */
   static void pause(long ms) throws InterruptedException {
     assertFalse(new CountDownLatch(1).await(ms, TimeUnit.MILLISECONDS));
   }

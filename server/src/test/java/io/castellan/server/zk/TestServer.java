@@ -18,7 +18,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
-/** A server of our own on a free port, and stock clients for it. */
+/** A standalone Castellan ZooKeeper server on a free port, with factory methods for clients. */
 final class TestServer implements AutoCloseable {
   static final int TICK_MS = 200;
 
@@ -46,7 +46,7 @@ final class TestServer implements AutoCloseable {
                 "*"));
     Map<String, String> properties = new HashMap<>();
     settings.forEach(
-        // Stock servers read these from system properties alone.
+        // Apache ZooKeeper reads these keys only from system properties.
         (key, value) ->
             (key.startsWith("znode.") || key.startsWith("java.") || key.startsWith("jute.")
                     ? properties
@@ -93,7 +93,7 @@ final class TestServer implements AutoCloseable {
     return server.localAddress();
   }
 
-  /** A stock client with a connection. */
+  /** Returns a connected Apache ZooKeeper client. */
   ZooKeeper client() throws Exception {
     return client(new Events());
   }
@@ -114,11 +114,11 @@ final class TestServer implements AutoCloseable {
     transport.close();
     Throwable cause = failure.get();
     if (cause != null) {
-      throw new IllegalStateException("a lane failed", cause);
+      throw new IllegalStateException("A lane of the ZooKeeper server failed", cause);
     }
   }
 
-  /** Collects what a stock client is told. */
+  /** Records the events that an Apache ZooKeeper client receives. */
   static final class Events implements Watcher {
     private final CountDownLatch connected = new CountDownLatch(1);
     private final CountDownLatch expired = new CountDownLatch(1);
@@ -140,17 +140,17 @@ final class TestServer implements AutoCloseable {
 
     void awaitConnected() throws InterruptedException {
       if (!connected.await(10, TimeUnit.SECONDS)) {
-        throw new AssertionError("no connection within 10 s");
+        throw new AssertionError("The client did not connect within 10 s");
       }
     }
 
     void awaitExpired() throws InterruptedException {
       if (!expired.await(10, TimeUnit.SECONDS)) {
-        throw new AssertionError("not expired within 10 s");
+        throw new AssertionError("The session did not expire within 10 s");
       }
     }
 
-    /** The next event, or {@code none} when there is none for a while. */
+    /** Returns the next watch event, or {@code none} after a timeout. */
     String next() throws InterruptedException {
       String event = events.poll(60, TimeUnit.SECONDS);
       return event == null ? "none" : event;

@@ -22,16 +22,16 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ports come first, the files after them, and the clients last. */
-@SuppressWarnings("try") // a stock client's close() may be interrupted, and so may a test
+/** Tests the startup order: bind the ports, open the data files, then serve clients. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ZkListenerTest {
   private static final byte[] HEAD_OF_A_LOG = {
     'Z', 'K', 'L', 'G', 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0
   };
 
-  /** Who has it may be a server that still writes to that log: one that has not quite ended yet. */
+  /** The port may belong to a server that is still shutting down and writing to the same log. */
   @Test
-  void leavesTheLogAloneWhenThePortIsTaken(@TempDir Path directory) throws Exception {
+  void doesNotTouchTxnLogWhenPortIsInUse(@TempDir Path directory) throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       client.create("/a", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -49,12 +49,14 @@ class ZkListenerTest {
     }
     assertArrayEquals(HEAD_OF_A_LOG, Files.readAllBytes(justBegun));
     TestServer.start(directory).close();
-    assertFalse(Files.exists(justBegun), "nothing was at stake: the log is not settled");
+    assertFalse(
+        Files.exists(justBegun),
+        "a successful start should remove the empty log, or this test proves nothing");
   }
 
-  /** They try the next server, instead of waiting for this one to read a large log. */
+  /** Clients then try the next server instead of waiting for this one to replay a large log. */
   @Test
-  void closesTheConnectionsOfClientsWhileItDoesNotServeYet() throws Exception {
+  void closesConnectionsBeforeServingStarts() throws Exception {
     ClientPorts ports =
         new ClientPorts(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, null, null);

@@ -30,15 +30,15 @@ import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock clients against our server. */
-@SuppressWarnings("try") // a stock client's close() may be interrupted, and so may a test
+/** Tests a standalone Castellan server with the Apache ZooKeeper client. */
+@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ZooKeeperServerTest {
   private static final byte[] DATA = "data".getBytes(StandardCharsets.UTF_8);
 
   @TempDir Path directory;
 
   @Test
-  void aNodeIsCreatedReadChangedAndDeleted() throws Exception {
+  void createsReadsUpdatesAndDeletesZnode() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       Stat created = new Stat();
@@ -59,7 +59,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void sequentialNodesAreNumberedAndNeverAgainTheSame() throws Exception {
+  void sequenceNumbersAreNotReused() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       assertEquals("/s-0000000000", sequential(client, "/s-"));
@@ -74,7 +74,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aMultiHappensAsAWholeOrNotAtAll() throws Exception {
+  void multiIsAtomic() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       List<OpResult> done =
@@ -108,7 +108,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void severalReadsTravelTogetherAndFailByThemselves() throws Exception {
+  void multiReadOperationsFailIndependently() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper client = server.client()) {
       client.create("/r", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -121,7 +121,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void watchesTellOnceOfWhatTheyWereLeftFor() throws Exception {
+  void oneTimeWatchesFireOnceForMatchingEvent() throws Exception {
     TestServer.Events events = new TestServer.Events();
     try (TestServer server = TestServer.start(directory);
         ZooKeeper watcher = server.client(events);
@@ -147,7 +147,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aRecursiveWatchStaysAndReachesEverythingBeneath() throws Exception {
+  void persistentRecursiveWatchFiresForWholeSubtree() throws Exception {
     TestServer.Events events = new TestServer.Events();
     try (TestServer server = TestServer.start(directory);
         ZooKeeper watcher = server.client(events);
@@ -165,7 +165,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void ephemeralNodesGoWithTheirSession() throws Exception {
+  void closingSessionDeletesItsEphemerals() throws Exception {
     TestServer.Events events = new TestServer.Events();
     try (TestServer server = TestServer.start(directory);
         ZooKeeper watcher = server.client(events)) {
@@ -182,7 +182,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aSilentSessionExpiresAndItsConnectionIsClosed() throws Exception {
+  void idleSessionExpiresAndItsConnectionIsClosed() throws Exception {
     TestServer.Events events = new TestServer.Events();
     try (TestServer server = TestServer.start(directory);
         ZooKeeper watcher = server.client(events);
@@ -198,7 +198,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aSessionMovesToTheConnectionThatKnowsItsPassword() throws Exception {
+  void reconnectMovesSessionOnlyWithCorrectPassword() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient first = server.raw();
         RawClient second = server.raw();
@@ -218,7 +218,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void everythingAcknowledgedIsThereAfterARestart() throws Exception {
+  void acknowledgedWritesAndSessionsSurviveRestart() throws Exception {
     List<String> paths = new ArrayList<>();
     Stat before;
     long session;
@@ -258,7 +258,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aClientOfThreeYearsOldFindsItsWatchesAfterAReconnect() throws Exception {
+  void setWatchesRestoresWatchesOfOldClientAfterReconnect() throws Exception {
     try (TestServer server = TestServer.start(directory);
         ZooKeeper writer = server.client();
         RawClient first = server.raw();
@@ -270,7 +270,7 @@ class ZooKeeperServerTest {
       long seen = writer.exists("/kept", false).getCzxid() + 1;
       writer.delete("/gone", -1);
       writer.create("/new", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-      // Without the read-only flag, as clients before 3.4 and some small ones connect.
+      // Clients before 3.4 and some third-party clients omit the read-only flag.
       var connected =
           again.connect(
               new Connect.Request(0, seen, 10_000, session.sessionId(), session.password(), null));
@@ -289,7 +289,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aClientThatHasSeenTheFutureIsSentAway() throws Exception {
+  void rejectsClientThatHasSeenHigherZxid() throws Exception {
     try (TestServer server = TestServer.start(directory);
         RawClient client = server.raw()) {
       client.send(new Connect.Request(0, 1L << 40, 10_000, 0, new byte[16], false)::write);
@@ -298,7 +298,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void fourLetterWordsAreAnsweredAndTheWhitelistObeyed() throws Exception {
+  void servesOnlyWhitelistedFourLetterWords() throws Exception {
     try (TestServer server =
             TestServer.start(directory, Map.of("4lw.commands.whitelist", "ruok, srvr"));
         RawClient ruok = server.raw();
@@ -318,7 +318,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void containersAndNodesWithATimeToLiveGoByThemselves() throws Exception {
+  void deletesEmptyContainersAndExpiredTtlZnodes() throws Exception {
     Map<String, String> quick =
         Map.of("znode.container.checkIntervalMs", "50", "extendedTypesEnabled", "true");
     TestServer.Events events = new TestServer.Events();
@@ -330,7 +330,7 @@ class ZooKeeperServerTest {
           "/ttl", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, null, 300);
       assertEquals(0, client.exists("/ttl", true).getEphemeralOwner());
       assertEquals("NodeDeleted /ttl", events.next());
-      assertNotNull(client.exists("/box", true), "it has a child");
+      assertNotNull(client.exists("/box", true), "the container still has a child");
       client.delete("/box/c", -1);
       assertEquals("NodeDeleted /box", events.next());
     }
@@ -350,7 +350,7 @@ class ZooKeeperServerTest {
   }
 
   @Test
-  void aTransactionLongerThanAnyRequestIsRecovered() throws Exception {
+  void recoversTransactionLargerThanMaxRequestSize() throws Exception {
     int count = 2500;
     try (TestServer server = TestServer.start(directory);
         RawClient raw = server.raw();
@@ -363,7 +363,7 @@ class ZooKeeperServerTest {
       for (int i = 0; i < count; i++) {
         assertEquals(0, raw.receive().header().err());
       }
-      // Closing lists all of them: two and a half megabytes in one transaction.
+      // The closeSession transaction lists every ephemeral, which makes it 2.5 MB.
       raw.send(count + 1, OpCode.CLOSE_SESSION, writer -> {});
       assertEquals(0, raw.receive().header().err());
       client.create("/after", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);

@@ -14,8 +14,9 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may take and restore snapshots: whoever proves an identity, in the header {@code
- * Authorization: scheme credentials}, that may do everything to the root (ZOOKEEPER-4570).
+ * Authorizes the AdminServer's snapshot and restore commands (ZOOKEEPER-4570). The caller must
+ * authenticate with the header {@code Authorization: scheme credentials} as an identity that has
+ * all permissions on the root znode.
  */
 public final class AdminAccess {
   static final int UNAUTHORIZED = 401;
@@ -28,8 +29,11 @@ public final class AdminAccess {
   private final boolean behindProxies;
 
   /**
-   * @param acls with the schemes that clients of ZooKeeper may use too
-   * @param behindProxies whether the first address in {@code X-Forwarded-For} is that of the client
+   * Creates the authorizer.
+   *
+   * @param acls the ACL rules and authentication schemes that also apply to ZooKeeper clients
+   * @param behindProxies whether to take the client's address from the first entry of {@code
+   *     X-Forwarded-For}
    */
   public AdminAccess(AclRules acls, boolean behindProxies) {
     this.acls = acls;
@@ -37,9 +41,10 @@ public final class AdminAccess {
   }
 
   /**
-   * Who calls.
+   * Authenticates the caller.
    *
-   * @return null, and then {@link #refusal} says why
+   * @return its ids, or null if authentication failed, in which case {@link #refusal} gives the
+   *     response
    */
   @Nullable List<Id> identities(HttpCall call) {
     String header = call.header(HEADER);
@@ -53,12 +58,13 @@ public final class AdminAccess {
     if (scheme instanceof X509Scheme certificates && subject != null) {
       return certificates.identities(subject);
     }
-    boolean needsNone = parts[0].equals(IpScheme.NAME); // the address speaks for itself
+    // the ip scheme uses the client's address
+    boolean needsNone = parts[0].equals(IpScheme.NAME);
     if (scheme == null || (credentials.length == 0 && !needsNone)) {
       return null;
     }
     List<Id> proved = scheme.prove(credentials, address(call));
-    return proved == null || proved.isEmpty() ? null : proved; // some schemes prove no identity
+    return proved == null || proved.isEmpty() ? null : proved; // some schemes yield no id
   }
 
   private String address(HttpCall call) {
@@ -66,18 +72,14 @@ public final class AdminAccess {
     return forwarded == null ? call.remoteAddress() : forwarded.split(",", 2)[0].trim();
   }
 
-  /** Why somebody without identities is refused. */
+  /** Returns the 401 response for a caller that failed to authenticate. */
   CommandAnswer refusal(HttpCall call) {
     return CommandAnswer.error(
         UNAUTHORIZED,
         call.header(HEADER) == null ? "Auth info is missing for the command" : "Not authenticated");
   }
 
-  /**
-   * Whether somebody may do everything to a node with this list.
-   *
-   * @param identities who
-   */
+  /** Returns whether the ACL grants every permission to the given identities. */
   boolean mayDoAll(List<Acl> root, List<Id> identities) {
     for (Permission permission : Permission.values()) {
       if (!acls.allows(root, permission, identities)) {

@@ -5,14 +5,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * One command of the admin server.
+ * An AdminServer command.
  *
- * @param names the primary name, then the others
- * @param method of HTTP: {@code GET}, or {@code POST} for the one that takes a body
- * @param privileged whether the client must prove that it may do everything to the root
- * @param large whether its answer grows with the clients, so that only a few are made at once
- * @param needsServing whether it is an error on a server that has no quorum
- * @param action works out the answer
+ * @param names the primary name, followed by its aliases
+ * @param method the HTTP method: {@code GET}, or {@code POST} for a command that takes a body
+ * @param privileged whether the caller needs all permissions on the root znode
+ * @param large whether the response grows with the number of clients, in which case its concurrency
+ *     is limited
+ * @param needsServing whether the command fails on a server that has no quorum
+ * @param action computes the response
  */
 record AdminCommand(
     List<String> names,
@@ -21,14 +22,14 @@ record AdminCommand(
     boolean large,
     boolean needsServing,
     Action action) {
-  /** Works out the answer of a command. */
+  /** Computes the response of a command. */
   @FunctionalInterface
   interface Action {
     /**
-     * Works out the answer.
+     * Runs the command.
      *
-     * @param call for its parameters and its body; answered by the caller
-     * @param answer takes the answer, on whatever thread made it
+     * @param call supplies the parameters and the body; the action must not respond to it directly
+     * @param answer receives the response, on whichever thread produced it
      */
     void run(HttpCall call, Consumer<CommandAnswer> answer);
   }
@@ -37,17 +38,17 @@ record AdminCommand(
     return new AdminCommand(names, "GET", false, false, true, action);
   }
 
-  /** A command that also runs on a server without a quorum. */
+  /** Creates a command that also runs on a server without a quorum. */
   static AdminCommand always(List<String> names, Action action) {
     return new AdminCommand(names, "GET", false, false, false, action);
   }
 
-  /** One whose answer grows with the clients and their watches. */
+  /** Creates a command whose response grows with the number of clients and watches. */
   static AdminCommand large(List<String> names, Action action) {
     return new AdminCommand(names, "GET", false, true, true, action);
   }
 
-  /** One that wants an identity that may do everything to the root. */
+  /** Creates a command that requires all permissions on the root znode. */
   static AdminCommand privileged(List<String> names, String method, Action action) {
     return new AdminCommand(names, method, true, false, true, action);
   }

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The admin server: commands over HTTP, answered as JSON (ZOOKEEPER-1346). A command that does not
- * exist or cannot be carried out is a 200 whose {@code error} says so, as in stock; only the
- * privileged ones use HTTP's own codes.
+ * The AdminServer, which serves commands over HTTP and responds with JSON (ZOOKEEPER-1346). As in
+ * Apache ZooKeeper, an unknown or failed command normally returns status 200 with an {@code error}
+ * field, while the privileged commands use HTTP error codes.
  */
 public final class AdminHttp implements HttpService, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AdminHttp.class);
@@ -32,7 +32,7 @@ public final class AdminHttp implements HttpService, AutoCloseable {
   private static final int FAILED = 500;
   private static final int BUSY = 503;
 
-  /** How many copies of what clients hold may be on their way to administrators. */
+  /** Limit on concurrent responses that list all connections, sessions or watches. */
   private static final int MAX_LARGE = 4;
 
   private static final String ALLOW = "GET, HEAD, POST, OPTIONS";
@@ -45,9 +45,9 @@ public final class AdminHttp implements HttpService, AutoCloseable {
   private @Nullable HttpListener listener;
 
   /**
-   * Not listening yet.
+   * Creates the server without binding its port.
    *
-   * @param url the path above all commands, such as {@code /commands}
+   * @param url the path prefix of all commands, such as {@code /commands}
    */
   public AdminHttp(AdminRooms rooms, AdminAccess access, SnapshotCommands snapshots, String url) {
     this.rooms = rooms;
@@ -60,11 +60,11 @@ public final class AdminHttp implements HttpService, AutoCloseable {
   }
 
   /**
-   * Listen.
+   * Binds the port and starts serving.
    *
-   * @param idleMs how long a connection may stay silent
-   * @param tls how the port speaks it; null for plain HTTP
-   * @throws IOException when the port cannot be had; its message names the address
+   * @param idleMs the idle timeout of a connection
+   * @param tls the port's TLS configuration, or null for plain HTTP
+   * @throws IOException if the port cannot be bound; the message includes the address
    */
   public void listen(
       Transport transport, InetSocketAddress address, int idleMs, @Nullable TlsPort tls)
@@ -72,7 +72,7 @@ public final class AdminHttp implements HttpService, AutoCloseable {
     listener = HttpListener.bind(transport, address, idleMs, tls, this);
   }
 
-  /** Where it listens. */
+  /** Returns the bound address, or null before {@link #listen}. */
   public @Nullable InetSocketAddress address() {
     return listener == null ? null : listener.address();
   }
@@ -85,7 +85,7 @@ public final class AdminHttp implements HttpService, AutoCloseable {
     } else if (path.startsWith(url + "/")) {
       handleCommand(call, path.substring(url.length() + 1));
     } else {
-      call.answer(NOT_FOUND, "text/plain", "not found, see " + url + "\n");
+      call.answer(NOT_FOUND, "text/plain", "Not found. The commands are listed at " + url + "\n");
     }
   }
 
@@ -144,7 +144,10 @@ public final class AdminHttp implements HttpService, AutoCloseable {
     }
   }
 
-  /** TRACE is refused for what it shows of headers, the others because there is nothing to do. */
+  /**
+   * Handles a method that no command supports. TRACE is forbidden because it would echo request
+   * headers.
+   */
   private static void refuseMethod(HttpCall call) {
     switch (call.method()) {
       case "OPTIONS" -> call.answer(CommandAnswer.OK, null, Map.of("Allow", ALLOW), "");
@@ -153,7 +156,10 @@ public final class AdminHttp implements HttpService, AutoCloseable {
     }
   }
 
-  /** With a hundred thousand watches an answer has megabytes, and so has what it is made of. */
+  /**
+   * Runs a command under the concurrency limit. With a hundred thousand watches, the response and
+   * the data it is built from each take megabytes.
+   */
   private void runLarge(HttpCall call, AdminCommand command) {
     if (large.incrementAndGet() > MAX_LARGE) {
       large.decrementAndGet();
@@ -161,7 +167,10 @@ public final class AdminHttp implements HttpService, AutoCloseable {
           call,
           command.name(),
           CommandAnswer.error(
-              BUSY, "busy: " + MAX_LARGE + " answers of this kind are on their way (try again)"));
+              BUSY,
+              "Too many concurrent requests: "
+                  + MAX_LARGE
+                  + " large responses are already in flight. Try again later"));
       return;
     }
     call.onEnd(large::decrementAndGet);
@@ -203,8 +212,9 @@ public final class AdminHttp implements HttpService, AutoCloseable {
     try {
       text = JsonText.of(keys);
     } catch (UncheckedIOException e) {
-      // A command that only looks must not end the server, as whatever fails on a lane does.
-      log.error("answer could not be written command={}", name, e);
+      // An exception that reached the lane would stop the server, which a read-only command must
+      // not do.
+      log.error("Failed to serialize the AdminServer response as JSON command={}", name, e);
       call.answer(FAILED, null, "");
       return;
     }

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What administrators are shown, by four-letter words and by HTTP alike.
+ * The server components that four-letter words, the AdminServer and JMX report on.
  *
- * @param background where directories are looked at and long texts are written
- * @param clients owned by the ensemble's lane, as is the ensemble
- * @param startedMs when the server started, by the lane's monotonic clock
+ * @param background the executor that reads directories and formats long output
+ * @param clients the connected clients; like {@code ensemble}, owned by the ensemble lane
+ * @param startedMs the server's start time on the lane's monotonic clock
  */
 public record AdminRooms(
     Executor background,
@@ -30,12 +30,12 @@ public record AdminRooms(
     ConfigSummary config,
     TraceMask trace,
     long startedMs) {
-  /** What commands report on a member of an ensemble that has no quorum. */
+  /** The error that commands return on an ensemble member without a quorum. */
   static final String NOT_SERVING = "This ZooKeeper instance is not currently serving requests";
 
   private static final Logger log = LoggerFactory.getLogger(AdminRooms.class);
 
-  /** Everything about a server that starts now. */
+  /** Creates the context for a server that is starting now, and registers its gauges. */
   public static AdminRooms of(
       Executor background,
       Clients clients,
@@ -49,12 +49,15 @@ public record AdminRooms(
         background, clients, ensemble, snapshots, metrics, config, new TraceMask(), nowMs);
   }
 
-  /** The ensemble lane. */
+  /** Returns the ensemble lane. */
   public Lane lane() {
     return ensemble.lane();
   }
 
-  /** Looks at what the lane owns, there, and hands it to someone in the background. */
+  /**
+   * Reads state on the ensemble lane and passes the result to a consumer on the background
+   * executor.
+   */
   public <T> void look(Supplier<T> onLane, Consumer<T> inBackground) {
     lane()
         .execute(
@@ -65,8 +68,9 @@ public record AdminRooms(
   }
 
   /**
-   * Like {@link #look}, for a command that changes no server state. If it throws, that is logged
-   * and {@code onFailure} runs; an exception that reached a lane would stop the process.
+   * Runs a read-only command in the same way as {@link #look}. If the command throws, the exception
+   * is logged and {@code onFailure} runs, because an exception that reached a lane would stop the
+   * process.
    */
   <T> void query(Supplier<T> onLane, Consumer<T> inBackground, Runnable onFailure) {
     lane()
@@ -79,7 +83,7 @@ public record AdminRooms(
                 onFailure));
   }
 
-  /** Wraps a task that changes no server state, as {@link #query} does. */
+  /** Wraps a read-only task so that an exception is logged and {@code onFailure} runs. */
   static Runnable guarded(Runnable task, Runnable onFailure) {
     return () -> {
       try {
@@ -92,14 +96,14 @@ public record AdminRooms(
   }
 
   /**
-   * Whether admin commands are served: with a quorum, even on a leader that takes no clients
-   * ({@code leaderServes=no}), and in read-only mode. On the lane.
+   * Returns whether admin commands are served: with a quorum, even on a leader that accepts no
+   * clients ({@code leaderServes=no}), and in read-only mode. Call on the ensemble lane.
    */
   boolean isServing() {
     return ensemble.isServing() || ensemble.isOpen();
   }
 
-  /** The metrics that apply to the server's current role. On the lane. */
+  /** Returns the metrics that apply to the server's current role. Call on the ensemble lane. */
   MetricReading readMetrics() {
     return new MetricReading(
         metrics.registry().read().values().stream()
@@ -110,12 +114,15 @@ public record AdminRooms(
             .toList());
   }
 
-  /** What monitors see. On the lane. */
+  /** Returns the state that {@code mntr} reports. Call on the ensemble lane. */
   Monitored monitored() {
     return new Monitored(ensemble.mode(), peerState(), readMetrics());
   }
 
-  /** In stock's words, which are not those for the modes. */
+  /**
+   * Returns {@code peer_state} in Apache ZooKeeper's wording, such as "following - broadcast", or
+   * null on a standalone or read-only server.
+   */
   private @Nullable String peerState() {
     if (ensemble.isAlone() || ensemble.isReadOnly()) {
       return null;
@@ -131,32 +138,35 @@ public record AdminRooms(
     return phase == ZabPhase.ELECTION ? doing : doing + " - " + phase.text();
   }
 
-  /** The znodes, as a stock server counts them: it keeps the root under two names. */
+  /** Returns the znode count as Apache ZooKeeper reports it, with the root counted twice. */
   public int nodeCount() {
     return StatText.nodeCount(ensemble);
   }
 
-  /** Bytes of paths and data, likewise. On the lane. */
+  /**
+   * Returns the total size of all paths and data as Apache ZooKeeper reports it. Call on the
+   * ensemble lane.
+   */
   public long approximateDataBytes() {
     return ServerGauges.approximateDataBytes(ensemble);
   }
 
-  /** The mean latency of all requests. On the lane. */
+  /** Returns the mean request latency. Call on the ensemble lane. */
   public double averageLatencyMs() {
     return StatText.averageMs(clients.stats().latency());
   }
 
-  /** The date of a moment of the lane's monotonic clock, in milliseconds since 1970. */
+  /** Converts a time on the lane's monotonic clock to epoch milliseconds. */
   public long wallClockMs(long monotonicMs) {
     return lane().clock().wallClockMs() + monotonicMs - lane().clock().monotonicMs();
   }
 
-  /** Forgets what was counted for each connection. On the lane. */
+  /** Resets the statistics of every connection. Call on the ensemble lane. */
   void resetConnections() {
     clients.all().forEach(client -> client.stats().reset());
   }
 
-  /** Forgets what was counted for all of them. On the lane. */
+  /** Resets the server-wide statistics and metrics. Call on the ensemble lane. */
   public void resetServer() {
     clients.stats().reset();
     metrics.reset();

@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a configuration opens for administrators besides the four-letter words: the admin server,
- * the port for Prometheus, the monitor of pauses. Started and closed by the thread that does the
- * same with the server.
+ * Starts and stops the optional admin services: the AdminServer, the Prometheus endpoint and the
+ * JVM pause monitor. Used only by the thread that starts or closes the server.
  */
 public final class Administration implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Administration.class);
@@ -38,9 +37,9 @@ public final class Administration implements AutoCloseable {
   private @Nullable PrometheusHttp prometheus;
 
   /**
-   * Nothing is open yet.
+   * Creates the instance without starting any service.
    *
-   * @param transport whose loops serve the ports
+   * @param transport supplies the event loops for the HTTP ports
    */
   public Administration(AdminRooms rooms, Transport transport) {
     this.rooms = rooms;
@@ -48,10 +47,10 @@ public final class Administration implements AutoCloseable {
   }
 
   /**
-   * Open the admin server where it is configured.
+   * Starts the AdminServer if it is enabled.
    *
-   * @param newTree makes an empty tree with this server's rules
-   * @throws IOException when the port cannot be had; its message names the address
+   * @param newTree creates an empty data tree with this server's configuration
+   * @throws IOException if the port cannot be bound; the message includes the address
    */
   public void openHttp(
       ZooCfg config, AclRules acls, DataDirectories directories, Supplier<ZnodeTree> newTree)
@@ -80,13 +79,14 @@ public final class Administration implements AutoCloseable {
                 Tls.open(https.tls()), https.only() ? null : rooms.metrics().admin()::onInsecure));
     parts.push(opened);
     http = opened;
-    log.info("admin server answers address={} url={}", opened.address(), admin.commandUrl());
+    log.info(
+        "Started ZooKeeper AdminServer address={} url={}", opened.address(), admin.commandUrl());
   }
 
   /**
-   * Open the port for Prometheus where it is configured.
+   * Starts the Prometheus endpoint if it is enabled.
    *
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException if the port cannot be bound; the message includes the address
    */
   public void openPrometheus(ZooMonitoring monitoring) throws IOException {
     if (!monitoring.prometheus()) {
@@ -97,10 +97,13 @@ public final class Administration implements AutoCloseable {
         transport, new InetSocketAddress(monitoring.prometheusHost(), monitoring.prometheusPort()));
     parts.push(opened);
     prometheus = opened;
-    log.info("metrics for prometheus address={}", opened.address());
+    log.info("Started ZooKeeper Prometheus metrics endpoint address={}", opened.address());
   }
 
-  /** Begin to measure pauses where it is configured. Before anybody reads the metrics. */
+  /**
+   * Starts the JVM pause monitor if it is enabled. Must be called before the metrics are first
+   * read.
+   */
   public void watchPauses(
       ZooMonitoring monitoring, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     if (!monitoring.pauseMonitor()) {
@@ -114,12 +117,12 @@ public final class Administration implements AutoCloseable {
     lane.start();
   }
 
-  /** Where the admin server listens; null when there is none. */
+  /** Returns the AdminServer's address, or null if it is disabled. */
   public @Nullable InetSocketAddress httpAddress() {
     return http == null ? null : http.address();
   }
 
-  /** Where Prometheus' port is; null when there is none. */
+  /** Returns the address of the Prometheus endpoint, or null if it is disabled. */
   public @Nullable InetSocketAddress prometheusAddress() {
     return prometheus == null ? null : prometheus.address();
   }
@@ -131,7 +134,7 @@ public final class Administration implements AutoCloseable {
       try {
         part.close();
       } catch (Exception e) {
-        log.error("could not close {}", part.getClass().getSimpleName(), e);
+        log.error("Failed to close ZooKeeper admin service {}", part.getClass().getSimpleName(), e);
       }
     }
   }

@@ -9,13 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a command answers.
+ * The response of an AdminServer command.
  *
- * @param status of HTTP; most errors of commands are a 200 with a text
- * @param keys the command's own keys, in order
- * @param error what went wrong, or null
- * @param headers of HTTP
- * @param file to be sent instead of the keys, or null
+ * @param status the HTTP status; most command errors use 200 with an error message
+ * @param keys the command's JSON fields, in order
+ * @param error the error message, or null
+ * @param headers additional HTTP headers
+ * @param file a file to send instead of the JSON fields, or null
  */
 record CommandAnswer(
     int status,
@@ -28,21 +28,21 @@ record CommandAnswer(
   private static final Logger log = LoggerFactory.getLogger(CommandAnswer.class);
 
   /**
-   * What a command that only looks has found. Where its looking fails that is its own answer: on a
-   * lane it would otherwise end the server.
+   * Runs a read-only query and returns its fields. An exception becomes an error response, because
+   * it would stop the server if it reached a lane.
    */
   static CommandAnswer lookedUp(Supplier<Map<String, @Nullable Object>> keys) {
     try {
       return of(keys.get());
     } catch (RuntimeException e) {
-      log.error("admin command failed", e);
+      log.error("AdminServer command failed", e);
       return failed();
     }
   }
 
-  /** The response after an unexpected exception, which has been logged. */
+  /** Returns the response for an unexpected exception, which the caller has logged. */
   static CommandAnswer failed() {
-    return error(FAILED, "failed: see the server's log");
+    return error(FAILED, "The command failed; see the server log");
   }
 
   static CommandAnswer of(Map<String, @Nullable Object> keys) {

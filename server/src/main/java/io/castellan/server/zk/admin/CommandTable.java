@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of the admin server, by all their names. Immutable. */
+/** Looks up AdminServer commands by primary name or alias. Immutable. */
 final class CommandTable {
   private final Map<String, AdminCommand> byPrimaryName = new TreeMap<>();
   private final Map<String, AdminCommand> byName = new HashMap<>();
@@ -17,7 +17,8 @@ final class CommandTable {
       byPrimaryName.put(command.name(), command);
       for (String name : command.names()) {
         if (byName.put(name, command) != null) {
-          throw new IllegalStateException("command: " + name + " (expected: a name not taken yet)");
+          throw new IllegalStateException(
+              "AdminServer command name " + name + " is registered twice");
         }
       }
     }
@@ -27,7 +28,7 @@ final class CommandTable {
     return byName.get(name);
   }
 
-  /** The primary names, in order. */
+  /** Returns the primary names in alphabetical order. */
   Collection<String> primaryNames() {
     return byPrimaryName.keySet();
   }

@@ -11,13 +11,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is told of the configuration.
+ * The configuration values that {@code conf} and {@code dirs} report.
  *
- * @param secureClientPort -1 for none
- * @param snapDir where snapshots are, {@code version-2} included
- * @param logDir where logs are, {@code version-2} included
- * @param ensemble what a member of an ensemble tells besides; null for a server alone
- * @param initialText the file as it was read, secrets hidden
+ * @param secureClientPort the TLS port, or -1 if there is none
+ * @param snapDir the snapshot directory, including {@code version-2}
+ * @param logDir the transaction log directory, including {@code version-2}
+ * @param ensemble the additional values of an ensemble member, or null for a standalone server
+ * @param initialText the contents of zoo.cfg at startup, with secrets hidden
  */
 public record ConfigSummary(
     int clientPort,
@@ -60,17 +60,17 @@ public record ConfigSummary(
     return "datadir_size: " + snapshotBytes() + "\nlogdir_size: " + logBytes() + "\n";
   }
 
-  /** How many bytes the files of the snapshots' directory have; looks at the disk. */
+  /** Returns the total size of the files in the snapshot directory. Performs disk I/O. */
   public long snapshotBytes() {
     return sizeBytes(snapDir);
   }
 
-  /** How many bytes the files of the logs' directory have; looks at the disk. */
+  /** Returns the total size of the files in the transaction log directory. Performs disk I/O. */
   public long logBytes() {
     return sizeBytes(logDir);
   }
 
-  /** What the admin server tells. */
+  /** Returns the fields of the AdminServer's {@code configuration} command. */
   Map<String, @Nullable Object> keys() {
     Map<String, @Nullable Object> keys = new LinkedHashMap<>();
     keys.put("client_port", clientPort);
@@ -88,7 +88,7 @@ public record ConfigSummary(
     return keys;
   }
 
-  /** What the admin server tells of the directories. */
+  /** Returns the fields of the AdminServer's {@code dirs} command. */
   Map<String, @Nullable Object> directoryKeys() {
     Map<String, @Nullable Object> keys = new LinkedHashMap<>();
     keys.put("datadir_size", sizeBytes(snapDir));
@@ -96,7 +96,7 @@ public record ConfigSummary(
     return keys;
   }
 
-  /** The statistics of a server and, among them, the sizes of its directories. */
+  /** Returns a copy of the server statistics with the directory sizes added. */
   Map<String, @Nullable Object> withSizes(Map<?, ?> statistics) {
     Map<String, @Nullable Object> keys = new LinkedHashMap<>();
     statistics.forEach((key, value) -> keys.put(String.valueOf(key), value));
@@ -112,7 +112,7 @@ public record ConfigSummary(
         bytes += Files.size(file);
       }
     } catch (IOException | DirectoryIteratorException goneMeanwhile) {
-      return bytes; // a file that was purged while we looked, or no directory: what was counted
+      return bytes; // a file was purged or the directory is missing; return the partial sum
     }
     return bytes;
   }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about connections, their sessions and what these watch and own. */
+/** The AdminServer commands that report connections, sessions, watches and ephemeral znodes. */
 final class ConnectionCommands {
   private final AdminRooms rooms;
 
@@ -60,7 +60,7 @@ final class ConnectionCommands {
     return keys;
   }
 
-  /** What the stats command tells of a connection. */
+  /** Returns the fields that the {@code stats} command reports for a connection. */
   static Map<String, Object> brief(Client client) {
     ConnectionStats stats = client.stats();
     Map<String, Object> keys = new LinkedHashMap<>();

@@ -5,7 +5,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Dates as stock shows them: {@code Sat Jan 31 23:59:59 UTC 2026}. */
+/** Formats dates as Apache ZooKeeper does: {@code Sat Jan 31 23:59:59 UTC 2026}. */
 public final class DateText {
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("EEE MMM dd HH:mm:ss zzz yyyy", Locale.ENGLISH)
@@ -13,11 +13,7 @@ public final class DateText {
 
   private DateText() {}
 
-  /**
-   * A moment.
-   *
-   * @param wallMs milliseconds since 1970
-   */
+  /** Formats a time given in epoch milliseconds. */
   public static String of(long wallMs) {
     return DATE.format(Instant.ofEpochMilli(wallMs));
   }

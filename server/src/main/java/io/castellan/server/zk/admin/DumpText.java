@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The text of {@code dump}: sessions, their ephemeral nodes, and connections. */
+/**
+ * Formats the output of the {@code dump} four-letter word: sessions, their ephemeral znodes, and
+ * connections.
+ */
 final class DumpText {
   private DumpText() {}
 
@@ -120,7 +123,7 @@ final class DumpText {
         });
   }
 
-  /** Deadlines are of the monotonic clock; people want a date. */
+  /** Appends the header of an expiry bucket, converting its monotonic deadline to a date. */
   private static void expiry(StringBuilder text, int count, long deadlineMs, Clock clock) {
     long wallMs = clock.wallClockMs() + (deadlineMs - clock.monotonicMs());
     text.append(count).append(" expire at ").append(DateText.of(wallMs)).append(":\n");

@@ -17,10 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands about the ensemble that a server is in. Their keys and the order of these are stock's.
+ * The AdminServer commands that report on the ensemble. Field names and order match Apache
+ * ZooKeeper.
  */
 final class EnsembleCommands {
-  /** The error of {@code leader} on a server that is standalone or read-only. */
+  /** The error that the {@code leader} command returns on a standalone or read-only server. */
   static final String NO_PEER = "server is not initialized";
 
   private final AdminRooms rooms;
@@ -142,7 +143,10 @@ final class EnsembleCommands {
     return keys;
   }
 
-  /** Of others only where their lines name it. */
+  /**
+   * Returns a server's client address. For another server it is known only if its {@code server.N}
+   * entry includes it.
+   */
   private String clientAddress(ServerLine server) {
     ServerLine.Client client = server.client();
     if (client != null) {
@@ -156,7 +160,7 @@ final class EnsembleCommands {
     return address(summary == null ? "" : summary.clientHost(), rooms.config().clientPort());
   }
 
-  /** As stock shows an address that may be several: everything that can be asked of it. */
+  /** Returns the fields that Apache ZooKeeper serializes for a {@code MultipleAddresses} object. */
   private static Map<String, Object> spread(ServerLine server, List<String> addresses) {
     List<Integer> ports =
         addresses.stream()

@@ -5,15 +5,15 @@ import io.castellan.server.config.ServerLine;
 import java.util.stream.Collectors;
 
 /**
- * What a member of an ensemble tells of its configuration besides.
+ * The additional configuration values that an ensemble member reports in {@code conf}.
  *
- * @param clientHost where it listens for clients, empty for everywhere
- * @param own its line when it started
+ * @param clientHost the client bind address, or empty for all interfaces
+ * @param own this server's {@code server.N} entry at startup
  */
 public record EnsembleSummary(String clientHost, int initLimit, int syncLimit, ServerLine own) {
   private static final int ELECTION = 3;
 
-  /** The end of the text of {@code conf}; a read-only server leaves out the membership. */
+  /** Returns the last part of the {@code conf} output. A read-only server omits the membership. */
   String text(Membership membership, boolean readOnly) {
     ServerLine now = membership.find(own.id());
     ServerLine line = now == null ? own : now;

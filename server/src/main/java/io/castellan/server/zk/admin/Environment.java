@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code envi} tells. */
+/** Builds the output of {@code envi}: the server version, host name, and JVM and OS properties. */
 final class Environment {
   private static final List<String> PROPERTIES =
       List.of(

@@ -5,14 +5,15 @@ import io.castellan.server.metrics.Summary;
 import io.castellan.server.metrics.SummaryReading;
 
 /**
- * A reading as the flat list of names and numbers that {@code mntr} and the monitor command tell: a
- * summary becomes {@code avg_}, {@code min_}, {@code max_}, {@code cnt_} and {@code sum_}, an
- * advanced one percentiles too, and the key of a set stands before the name.
+ * Flattens a metrics reading into the name-value pairs that {@code mntr} and the {@code monitor}
+ * command report. A summary becomes {@code avg_}, {@code min_}, {@code max_}, {@code cnt_} and
+ * {@code sum_} values, plus percentiles for an advanced summary. In a metric set, the key is
+ * prefixed to the name.
  */
 final class FlatMetrics {
-  /** Takes the numbers, in order. */
+  /** Receives the flattened metrics in order. */
   interface Sink {
-    /** One number, a long or a double. */
+    /** Accepts one metric, whose value is a long or a double. */
     void accept(String name, Number value);
   }
 

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Answers four-letter words. Its methods are for any thread. */
+/** Executes four-letter words. Its methods may be called from any thread. */
 public final class FourLetterWords {
-  /** Of a member of an ensemble that has no leader. */
+  /** The output on an ensemble member that has no leader. */
   private static final String NOT_SERVING = AdminRooms.NOT_SERVING + "\n";
 
   private final AdminRooms rooms;
@@ -20,7 +20,9 @@ public final class FourLetterWords {
   private final TextRelease texts;
 
   /**
-   * @param whitelist which words are answered, and in the texts of which release
+   * Creates the commands.
+   *
+   * @param whitelist the allowed commands, and the ZooKeeper release whose output format is used
    */
   public FourLetterWords(AdminRooms rooms, FourLetterWhitelist whitelist) {
     this.rooms = rooms;
@@ -29,9 +31,9 @@ public final class FourLetterWords {
   }
 
   /**
-   * Answer a word.
+   * Executes a four-letter word.
    *
-   * @param answer takes the text, on whatever thread made it
+   * @param answer receives the output, on whichever thread produced it
    */
   public void answer(FourLetterWord word, Consumer<String> answer) {
     if (word == FourLetterWord.TELNET_INTERRUPT || !texts.knows(word.word())) {
@@ -43,11 +45,7 @@ public final class FourLetterWords {
     }
   }
 
-  /**
-   * Answer {@code stmk}.
-   *
-   * @param mask what it sets
-   */
+  /** Executes {@code stmk}, which sets the trace mask. */
   public void setTraceMask(long mask, Consumer<String> answer) {
     boolean allowed = whitelist.allows(FourLetterWord.STMK.word());
     answer.accept(allowed ? Long.toString(rooms.trace().set(mask)) : refusal(FourLetterWord.STMK));
@@ -68,7 +66,7 @@ public final class FourLetterWords {
       case STAT -> onLane(answer, () -> StatText.serverAndClients(texts, clients, ensemble));
       case CONS -> onLane(answer, () -> StatText.connections(clients));
       case DUMP -> onLane(answer, () -> DumpText.of(texts, clients, ensemble));
-      // Apache ZooKeeper ends the not-serving text without a line break for this word alone.
+      // For this command only, Apache ZooKeeper omits the newline after the not-serving message.
       case HASH ->
           onLane(
               text -> answer.accept(text.equals(NOT_SERVING) ? AdminRooms.NOT_SERVING : text),
@@ -91,12 +89,16 @@ public final class FourLetterWords {
                 rooms.resetServer();
                 return "Server stats reset.\n";
               });
-      // The decoder waits for the argument of the first, and the second is not for answering.
+      // STMK goes through setTraceMask() once its argument is decoded. A telnet interrupt has no
+      // output.
       case STMK, TELNET_INTERRUPT -> answer.accept("");
     }
   }
 
-  /** What a member tells besides; its line break is missing in stock too. */
+  /**
+   * Returns the ensemble part of the {@code conf} output. As in Apache ZooKeeper, it has no
+   * trailing newline.
+   */
   private String ofTheEnsemble() {
     Peers peers = rooms.ensemble().peers();
     EnsembleSummary summary = rooms.config().ensemble();
@@ -105,7 +107,9 @@ public final class FourLetterWords {
         : summary.text(peers.membership(), rooms.ensemble().isReadOnly());
   }
 
-  /** By this, clients that only read find a server that does more. */
+  /**
+   * Returns the output of {@code isro}, which read-only clients use to find a read-write server.
+   */
   private String whatClientsMay() {
     if (!rooms.ensemble().isOpen()) {
       return "null";
@@ -124,7 +128,10 @@ public final class FourLetterWords {
     }
   }
 
-  /** Reads on the ensemble lane and builds the text in the background, if clients are served. */
+  /**
+   * Reads state on the ensemble lane and formats it in the background, or outputs the not-serving
+   * message.
+   */
   private <T> void whileServing(
       Consumer<String> answer, Supplier<T> onLane, Function<T, String> inBackground) {
     rooms.query(

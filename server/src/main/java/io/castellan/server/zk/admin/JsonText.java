@@ -10,17 +10,17 @@ import java.util.Collection;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes JSON in the layout of the stock admin server. */
+/** Writes JSON in the layout of Apache ZooKeeper's AdminServer. */
 final class JsonText {
   private static final JsonFactory JSON = new JsonFactory();
 
   private JsonText() {}
 
   /**
-   * The text of an object.
+   * Serializes a JSON object.
    *
-   * @param object texts, numbers, booleans, nulls, and maps and collections of these; anything else
-   *     is written as the text that it is
+   * @param object may contain strings, numbers, booleans, nulls, maps and collections; any other
+   *     value is written as its {@code toString()}
    */
   static String of(Map<String, ?> object) {
     StringWriter text = new StringWriter();

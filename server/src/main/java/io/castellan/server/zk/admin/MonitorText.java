@@ -1,6 +1,6 @@
 package io.castellan.server.zk.admin;
 
-/** The text of {@code mntr}: what ZooKeeper 3.6 and later tell of a server and of its metrics. */
+/** Formats the output of {@code mntr} as in ZooKeeper 3.6 and later. */
 final class MonitorText {
   private MonitorText() {}
 

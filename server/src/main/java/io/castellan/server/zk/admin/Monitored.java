@@ -4,10 +4,10 @@ import io.castellan.server.metrics.MetricReading;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server at one moment, as monitors see it.
+ * The server state that {@code mntr} reports at one point in time.
  *
- * @param mode the word for the server's role
- * @param peerState what a member of an ensemble is doing; null for a server alone
- * @param reading of its metrics
+ * @param mode the {@code server_state} value, such as "leader"
+ * @param peerState the {@code peer_state} value, or null for a standalone server
+ * @param reading the metric values
  */
 record Monitored(String mode, @Nullable String peerState, MetricReading reading) {}

@@ -4,11 +4,13 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.server.config.TextRelease;
 import java.lang.management.ManagementFactory;
 
-/** The text of {@code mntr} before 3.6: always the same lines, in this order. */
+/**
+ * Formats the output of {@code mntr} as in ZooKeeper before 3.6, which has a fixed list of lines.
+ */
 final class OldMonitorText {
   private OldMonitorText() {}
 
-  /** What the ensemble lane knows. On that lane. */
+  /** Returns the lines for state that the ensemble lane owns. Call on that lane. */
   static String counted(TextRelease texts, AdminRooms rooms) {
     var stats = rooms.clients().stats();
     StringBuilder text = new StringBuilder(512);
@@ -28,14 +30,16 @@ final class OldMonitorText {
     return text.toString();
   }
 
-  /** The rest, which takes time to find out or which anyone may look at. */
+  /**
+   * Returns the remaining lines, whose values are slow to obtain or safe to read from any thread.
+   */
   static String found(TextRelease texts, AdminRooms rooms) {
     StringBuilder text = new StringBuilder(128);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       line(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());
       line(text, "max_file_descriptor_count", unix.getMaxFileDescriptorCount());
     }
-    if (!texts.isFrom(TextRelease.R3_5)) { // which dropped it
+    if (!texts.isFrom(TextRelease.R3_5)) { // removed in 3.5
       line(text, "fsync_threshold_exceed_count", rooms.metrics().log().slowForceCount());
     }
     return text.toString();

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when the whole process stands still ({@code jvm.pause.monitor}, ZOOKEEPER-3266): a lane
- * of its own that does nothing but sleep, and looks how much longer than asked it slept. Owned by
- * that lane.
+ * Detects pauses of the whole process ({@code jvm.pause.monitor}, ZOOKEEPER-3266). A dedicated lane
+ * sleeps repeatedly and measures how much longer than requested each sleep took. Owned by that
+ * lane.
  */
 final class PauseMonitor {
   private static final Logger log = LoggerFactory.getLogger(PauseMonitor.class);
@@ -26,7 +26,7 @@ final class PauseMonitor {
     this.metrics = metrics;
   }
 
-  /** Begin. On the lane. */
+  /** Starts the next sleep. Call on the monitor's lane. */
   void sleep() {
     sleepsSinceNanos = lane.clock().nanoTime();
     lane.schedule(config.pauseSleepMs(), this::wake);
@@ -37,9 +37,11 @@ final class PauseMonitor {
     long pauseMs = Math.max(0, sleptMs - config.pauseSleepMs());
     metrics.onPause(pauseMs);
     if (pauseMs > config.pauseWarnMs()) {
-      log.warn("the process stood still ms={}", pauseMs);
+      log.warn(
+          "Detected a JVM or host pause, for example a garbage collection pauseMs={}", pauseMs);
     } else if (pauseMs > config.pauseInfoMs()) {
-      log.info("the process stood still ms={}", pauseMs);
+      log.info(
+          "Detected a JVM or host pause, for example a garbage collection pauseMs={}", pauseMs);
     }
     sleep();
   }

@@ -12,8 +12,8 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port for Prometheus that stock's provider opens (ZOOKEEPER-3092): {@code GET /metrics}, with
- * the names and types of that provider.
+ * Serves {@code GET /metrics} with the metric names and types of Apache ZooKeeper's
+ * PrometheusMetricsProvider (ZOOKEEPER-3092).
  */
 public final class PrometheusHttp implements HttpService, AutoCloseable {
   private static final String PATH = "/metrics";
@@ -27,9 +27,9 @@ public final class PrometheusHttp implements HttpService, AutoCloseable {
   private @Nullable HttpListener listener;
 
   /**
-   * Not listening yet.
+   * Creates the endpoint without binding its port.
    *
-   * @param jvm whether the JVM is told of too
+   * @param jvm whether to export JVM metrics too
    */
   public PrometheusHttp(AdminRooms rooms, boolean jvm) {
     this.rooms = rooms;
@@ -37,15 +37,15 @@ public final class PrometheusHttp implements HttpService, AutoCloseable {
   }
 
   /**
-   * Listen.
+   * Binds the port and starts serving.
    *
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException if the port cannot be bound; the message includes the address
    */
   public void listen(Transport transport, InetSocketAddress address) throws IOException {
     listener = HttpListener.bind(transport, address, IDLE_MS, this);
   }
 
-  /** Where it listens; null while it does not. */
+  /** Returns the bound address, or null before {@link #listen}. */
   public @Nullable InetSocketAddress address() {
     return listener == null ? null : listener.address();
   }
@@ -53,7 +53,7 @@ public final class PrometheusHttp implements HttpService, AutoCloseable {
   @Override
   public void handle(HttpCall call) {
     if (!call.path().equals(PATH)) {
-      call.answer(NOT_FOUND, "text/plain", "not found, see " + PATH + "\n");
+      call.answer(NOT_FOUND, "text/plain", "Not found. Metrics are served at " + PATH + "\n");
       return;
     }
     switch (call.method()) {

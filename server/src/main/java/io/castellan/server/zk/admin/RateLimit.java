@@ -3,7 +3,7 @@ package io.castellan.server.zk.admin;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Lets something happen once in an interval. For any thread. */
+/** Allows at most one operation per interval. Thread-safe. */
 final class RateLimit {
   private static final long NEVER = Long.MIN_VALUE;
 
@@ -12,6 +12,8 @@ final class RateLimit {
   private final AtomicLong lastNanos = new AtomicLong(NEVER);
 
   /**
+   * Creates the limiter.
+   *
    * @param nanoTime a monotonic clock
    */
   RateLimit(long intervalNanos, LongSupplier nanoTime) {
@@ -19,7 +21,7 @@ final class RateLimit {
     this.nanoTime = nanoTime;
   }
 
-  /** Whether it may happen now; then it counts as having happened. */
+  /** Returns whether an operation is allowed now, and if so starts a new interval. */
   boolean tryTake() {
     long last = lastNanos.get();
     long now = nanoTime.getAsLong();

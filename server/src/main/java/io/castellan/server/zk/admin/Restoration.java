@@ -22,18 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the tree by a snapshot that an administrator sends.
+ * Replaces the data tree with a snapshot uploaded through the AdminServer's {@code restore}
+ * command.
  *
- * <p>The body goes to a file beside the snapshots, piece by piece, and is read into a tree of its
- * own; until that has succeeded nobody notices. Then the ensemble lane stops for as long as it
- * takes: it closes every connection, waits for the writes on their way, writes the new state as a
- * snapshot, and takes it over. So the disk holds the new state before the first transaction builds
- * on it, and a crash at any moment leaves either the old state or the new one.
+ * <p>The request body is streamed to a file in the snapshot directory and loaded into a separate
+ * tree, which does not affect clients. The ensemble lane then closes every connection, waits for
+ * outstanding writes, writes the new state as a snapshot and installs it, blocking for as long as
+ * that takes. The new state is therefore on disk before any transaction builds on it, and a crash
+ * at any point leaves either the old or the new state.
  *
- * <p>The new state's zxid is the snapshot's, or one more than the last of this server if that is
- * greater: zxids only grow, or the old logs would be replayed over the new state.
+ * <p>The new zxid is the greater of the snapshot's zxid and this server's last zxid plus one. If
+ * the zxid went backwards, the old transaction logs would be replayed over the new state.
  *
- * <p>One at a time; the steps run on the background lane, but for those named above.
+ * <p>Only one restore runs at a time. All other steps run on the background lane.
  */
 public final class Restoration {
   private static final Logger log = LoggerFactory.getLogger(Restoration.class);
@@ -45,11 +46,11 @@ public final class Restoration {
   private boolean busy;
 
   /**
-   * How it went.
+   * The result of a restore.
    *
-   * @param zxid of the new state; 0 if it failed
-   * @param error why it failed, or null
-   * @param empty whether that was because nothing was sent
+   * @param zxid the zxid of the new state, or 0 on failure
+   * @param error the reason for the failure, or null
+   * @param empty whether it failed because the request body was empty
    */
   record Outcome(long zxid, @Nullable String error, boolean empty) {
     static Outcome failed(String error) {
@@ -58,7 +59,9 @@ public final class Restoration {
   }
 
   /**
-   * @param newTree makes an empty tree with this server's rules
+   * Creates the restorer.
+   *
+   * @param newTree creates an empty data tree with this server's configuration
    */
   public Restoration(AdminRooms rooms, DataDirectories directories, Supplier<ZnodeTree> newTree) {
     this.rooms = rooms;
@@ -66,24 +69,30 @@ public final class Restoration {
     this.newTree = newTree;
   }
 
-  /** Writes snapshots that can be restored, whatever else is configured. */
+  /**
+   * Returns a writer whose snapshots can always be restored, regardless of the server's snapshot
+   * configuration.
+   */
   SnapshotWriter writer() {
     return directories::writeSnapshotToSend;
   }
 
-  /** Takes the body of a call for a snapshot. For any thread. */
+  /** Restores the snapshot in the request body. May be called from any thread. */
   void receive(HttpCall call, Consumer<Outcome> outcome) {
     rooms
         .background()
         .execute(
             () -> {
               if (!rooms.ensemble().isAlone()) {
-                // One server's state is not its own to replace: the others would have another.
-                outcome.accept(Outcome.failed("this server is a member of an ensemble"));
+                // Replacing one member's state would make it diverge from the rest of the ensemble.
+                outcome.accept(
+                    Outcome.failed(
+                        "Restore is supported only on a standalone server, but this server is a"
+                            + " member of an ensemble"));
                 return;
               }
               if (busy) {
-                outcome.accept(Outcome.failed("another restoration is under way"));
+                outcome.accept(Outcome.failed("Another restore is in progress"));
                 return;
               }
               busy = true;
@@ -91,18 +100,21 @@ public final class Restoration {
             });
   }
 
-  /** On the background lane. */
+  /** Deletes the uploaded file and reports the result. Runs on the background lane. */
   private void end(Outcome result, Consumer<Outcome> outcome) {
     busy = false;
     try {
       Files.deleteIfExists(directories.restoreFile());
     } catch (IOException e) {
-      log.warn("could not delete {}: {}", directories.restoreFile(), e.toString());
+      log.warn(
+          "Failed to delete the uploaded snapshot file {}: {}",
+          directories.restoreFile(),
+          e.toString());
     }
     outcome.accept(result);
   }
 
-  /** Stores the body, then has it read. */
+  /** Writes the request body to a file and then loads it. */
   private final class Upload implements HttpBody {
     private final Path file;
     private final Consumer<Outcome> ended;
@@ -134,7 +146,7 @@ public final class Restoration {
 
     private void store(ByteBuf piece) throws IOException {
       if (failure != null) {
-        return; // the rest is read and dropped, so that the client hears the answer
+        return; // discard the rest of the body so that the client gets the response
       }
       FileChannel channel = out;
       if (channel == null) {
@@ -151,13 +163,16 @@ public final class Restoration {
       }
     }
 
-    /** At once, for a disk that is full needs the room while the rest still comes. */
+    /**
+     * Deletes the partial file without waiting for the rest of the body, because the disk may be
+     * full.
+     */
     private void giveUp() {
       closeFile();
       try {
         Files.deleteIfExists(file);
       } catch (IOException e) {
-        log.warn("could not delete {}: {}", file, e.toString());
+        log.warn("Failed to delete the uploaded snapshot file {}: {}", file, e.toString());
       }
     }
 
@@ -169,10 +184,15 @@ public final class Restoration {
               () -> {
                 closeFile();
                 if (failure != null) {
-                  log.error("snapshot to restore could not be stored file={}", file, failure);
-                  ended.accept(Outcome.failed("the snapshot could not be stored, see the log"));
+                  log.error(
+                      "Restore failed because the uploaded snapshot could not be written to disk"
+                          + " file={}",
+                      file,
+                      failure);
+                  ended.accept(
+                      Outcome.failed("Failed to store the uploaded snapshot; see the server log"));
                 } else if (out == null) {
-                  ended.accept(new Outcome(0, "no snapshot in the request's body", true));
+                  ended.accept(new Outcome(0, "The request body contains no snapshot", true));
                 } else {
                   load(file, ended);
                 }
@@ -186,8 +206,8 @@ public final class Restoration {
           .execute(
               () -> {
                 closeFile();
-                log.info("snapshot to restore was not sent completely");
-                ended.accept(Outcome.failed("not sent completely"));
+                log.info("Restore aborted because the snapshot upload was incomplete");
+                ended.accept(Outcome.failed("The snapshot upload was incomplete"));
               });
     }
 
@@ -208,15 +228,19 @@ public final class Restoration {
     try {
       directories.load(file, loaded);
     } catch (JuteException | StorageException e) {
-      log.warn("snapshot to restore is refused: {}", e.getMessage());
-      ended.accept(Outcome.failed("the snapshot is not whole: " + e.getMessage()));
+      log.warn("Restore failed because the uploaded snapshot is invalid: {}", e.getMessage());
+      ended.accept(Outcome.failed("The snapshot is corrupt or truncated: " + e.getMessage()));
       return;
     }
-    // By a timer, which only the lane's own thread runs: nobody who lends himself waits for a disk.
+    // Timers run only on the lane's own thread, so an event loop that runs the lane inline never
+    // blocks on this disk write.
     rooms.lane().execute(() -> rooms.lane().schedule(0, () -> takeOver(loaded, startNanos, ended)));
   }
 
-  /** On the ensemble lane, which stands still meanwhile. */
+  /**
+   * Closes all connections, waits for outstanding writes, and installs the loaded tree. Blocks the
+   * ensemble lane while the snapshot is written.
+   */
   private void takeOver(ZnodeTree loaded, long startNanos, Consumer<Outcome> ended) {
     rooms.clients().dropAll();
     if (rooms.ensemble().role().outstanding() > 0) {
@@ -232,7 +256,8 @@ public final class Restoration {
               if (outcome.error() == null) {
                 rooms.metrics().admin().onRestored(tookMs);
                 log.warn(
-                    "tree restored from a snapshot zxid=0x{} nodes={} ms={}",
+                    "Restored the data tree from an uploaded snapshot zxid=0x{} znodes={}"
+                        + " elapsedMs={}",
                     Long.toHexString(outcome.zxid()),
                     loaded.image().count(),
                     tookMs);
@@ -248,8 +273,11 @@ public final class Restoration {
       rooms.ensemble().takeOver(loaded, zxid);
       return new Outcome(zxid, null, false);
     } catch (StorageException e) {
-      log.error("restored state could not be written, the old one stays", e);
-      return Outcome.failed("the snapshot could not be written, see the log");
+      log.error(
+          "Restore failed because the new snapshot could not be written; the previous data tree is"
+              + " unchanged",
+          e);
+      return Outcome.failed("Failed to write the snapshot; see the server log");
     }
   }
 }

@@ -24,7 +24,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about the server as a whole. Their keys and the order of these are stock's. */
+/**
+ * The AdminServer commands that report on the server as a whole. Field names and order match Apache
+ * ZooKeeper.
+ */
 final class ServerCommands {
   private final AdminRooms rooms;
 
@@ -62,7 +65,7 @@ final class ServerCommands {
         large(List.of("stats", "stat"), onLaneThenSizes(this::stats)));
   }
 
-  /** Commands about ensembles, with the answers of a server that is in none. */
+  /** Returns the ensemble commands with the responses that a standalone server gives. */
   private static List<AdminCommand> ofAServerAlone() {
     return List.of(
         get(
@@ -87,7 +90,10 @@ final class ServerCommands {
     return (call, answer) -> rooms.look(() -> CommandAnswer.lookedUp(keys), answer);
   }
 
-  /** The sizes of the directories stand among what the lane knows, and are found elsewhere. */
+  /**
+   * Reads the fields on the ensemble lane, then adds the directory sizes on the background
+   * executor.
+   */
   private AdminCommand.Action onLaneThenSizes(Supplier<Map<String, @Nullable Object>> keys) {
     return (call, answer) ->
         rooms.look(
@@ -158,7 +164,8 @@ final class ServerCommands {
   }
 
   /**
-   * Without a quorum Apache ZooKeeper responds with status 500 to this command, and to no other.
+   * Runs {@code monitor}. It is the only command for which Apache ZooKeeper returns status 500
+   * without a quorum.
    */
   private void monitor(HttpCall call, Consumer<CommandAnswer> answer) {
     rooms.query(

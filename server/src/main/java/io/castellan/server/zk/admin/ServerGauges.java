@@ -16,15 +16,15 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/** The numbers that come and go, under stock's names. */
+/** Registers the ZooKeeper server's gauges under Apache ZooKeeper's metric names. */
 public final class ServerGauges {
   private ServerGauges() {}
 
   /**
-   * Adds the gauges to the metrics of a server.
+   * Registers the gauges.
    *
-   * @param clients owned by the ensemble's lane
-   * @param startedMs when the server started, by the lane's monotonic clock
+   * @param clients the connected clients, owned by the ensemble lane
+   * @param startedMs the server's start time on the lane's monotonic clock
    */
   public static void register(
       MetricRegistry registry, Clients clients, Ensemble ensemble, long startedMs) {
@@ -64,7 +64,7 @@ public final class ServerGauges {
   }
 
   private static void ofQuorum(MetricRegistry registry, Ensemble ensemble) {
-    Peers peers = Objects.requireNonNull(ensemble.peers(), "other servers");
+    Peers peers = Objects.requireNonNull(ensemble.peers(), "quorum peers");
     ProposalSizes sizes = peers.metrics().proposalSizes();
     registry.gauge("observer_master_id", peers::learnerMasterId);
     registry.gauge("quorum_size", () -> peers.membership().voters().size());
@@ -85,7 +85,7 @@ public final class ServerGauges {
         () -> ensemble.role() instanceof Leading leading ? leading.nonVotingFollowers() : 0);
   }
 
-  /** Whether Apache ZooKeeper reports this gauge in the role that the server has now. */
+  /** Returns whether Apache ZooKeeper reports this gauge in the server's current role. */
   static boolean appliesToRole(String gauge, Ensemble ensemble) {
     return switch (gauge) {
       case "learners",
@@ -104,18 +104,23 @@ public final class ServerGauges {
     };
   }
 
-  /** Nobody but a leader has learners. */
+  /** Returns a count from the leader's learner table, or 0 if this server is not the leader. */
   private static int learners(Ensemble ensemble, ToIntFunction<LearnerTable> count) {
     return ensemble.role() instanceof Leading leading ? count.applyAsInt(leading.learners()) : 0;
   }
 
-  /** Followers have some where they lead them for their leader. */
+  /**
+   * Returns the number of observers that sync from this server, as leader or as observer master.
+   */
   private static int observers(Ensemble ensemble) {
     LearnerTable learners = ensemble.role().learners();
     return learners == null ? 0 : learners.syncedObservers();
   }
 
-  /** As a stock server counts: the root once more, under the name "/". */
+  /**
+   * Returns the size of all paths and data. Apache ZooKeeper counts the root again under the name
+   * "/", which adds one byte.
+   */
   static long approximateDataBytes(Ensemble ensemble) {
     return ensemble.tree().image().pathAndDataBytes() + 1;
   }

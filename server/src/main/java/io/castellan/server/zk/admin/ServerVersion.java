@@ -11,8 +11,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * The version that this server tells: first the ZooKeeper release whose protocol, disk format and
- * texts it speaks, which is what tools compare, then what it is.
+ * The version string that the server reports. It starts with the ZooKeeper release whose protocol,
+ * disk format and command output Castellan implements, because tools compare that part, followed by
+ * Castellan's own version.
  */
 public final class ServerVersion {
   private static final DateTimeFormatter MINUTES =
@@ -21,12 +22,15 @@ public final class ServerVersion {
   private static final DateTimeFormatter OLD_MINUTES =
       DateTimeFormatter.ofPattern("MM/dd/yyyy HH:mm 'GMT'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /** Such as {@code 3.9.6-castellan-0.1.0-5f467781, built on 2026-01-31 12:00 UTC}. */
+  /**
+   * The version string, for example {@code 3.9.6-castellan-0.1.0-5f467781, built on 2026-01-31
+   * 12:00 UTC}.
+   */
   public static final String TEXT = in(TextRelease.R3_9);
 
   private ServerVersion() {}
 
-  /** The same, as if it were of that release. */
+  /** Returns the version string in the format of the given ZooKeeper release. */
   static String in(TextRelease texts) {
     DateTimeFormatter minutes = texts.isFrom(TextRelease.R3_9) ? MINUTES : OLD_MINUTES;
     String release = Version.TEXT.isEmpty() ? "" : "-" + Version.TEXT;

@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The commands that take a snapshot out of a server and put one in (ZOOKEEPER-4570,
- * ZOOKEEPER-4571).
+ * The AdminServer's {@code snapshot} and {@code restore} commands (ZOOKEEPER-4570, ZOOKEEPER-4571).
  */
 public final class SnapshotCommands {
   private static final Logger log = LoggerFactory.getLogger(SnapshotCommands.class);
@@ -35,8 +34,10 @@ public final class SnapshotCommands {
   private final RateLimit restoreLimit;
 
   /**
-   * @param zxidInSnapshots whether snapshots end with the last zxid ({@code
-   *     zookeeper.serializeLastProcessedZxid.enabled}); the two commands need it
+   * Creates the commands.
+   *
+   * @param zxidInSnapshots whether snapshots end with the last processed zxid ({@code
+   *     zookeeper.serializeLastProcessedZxid.enabled}), which both commands require
    */
   public SnapshotCommands(
       AdminRooms rooms, ZooAdmin config, boolean zxidInSnapshots, Restoration restoration) {
@@ -45,7 +46,8 @@ public final class SnapshotCommands {
     this.zxidInSnapshots = zxidInSnapshots;
     this.restoration = restoration;
     this.metrics = rooms.metrics().admin();
-    // One number for both, in two units, as in stock.
+    // As in Apache ZooKeeper, the interval is in microseconds for snapshot and in milliseconds for
+    // restore.
     this.snapshotLimit =
         new RateLimit(
             TimeUnit.MICROSECONDS.toNanos(config.rateLimitInterval()),
@@ -91,16 +93,17 @@ public final class SnapshotCommands {
   private CommandAnswer written(HttpCall call, long zxid, @Nullable Path file) {
     if (file == null) {
       metrics.onSnapshotFailed();
-      return CommandAnswer.error(FAILED, "the snapshot could not be written, see the log");
+      return CommandAnswer.error(FAILED, "Failed to write the snapshot; see the server log");
     }
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("last_zxid", "0x" + Long.toHexString(zxid));
     try {
       headers.put("snapshot_size", Long.toString(Files.size(file)));
     } catch (IOException e) {
-      log.error("snapshot is gone file={}", file, e);
+      log.error(
+          "Snapshot command failed because the file just written cannot be read file={}", file, e);
       metrics.onSnapshotFailed();
-      return CommandAnswer.error(FAILED, "the snapshot is gone, see the log");
+      return CommandAnswer.error(FAILED, "Failed to read the snapshot file; see the server log");
     }
     boolean streaming = !"false".equalsIgnoreCase(call.parameter("streaming"));
     return new CommandAnswer(

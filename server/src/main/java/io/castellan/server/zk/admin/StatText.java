@@ -13,7 +13,7 @@ import io.castellan.server.zk.session.Session;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** The texts of {@code srvr}, {@code stat} and {@code cons}. */
+/** Formats the output of the {@code srvr}, {@code stat} and {@code cons} four-letter words. */
 final class StatText {
   private static final int AVERAGE_DIGITS = 4;
 
@@ -66,7 +66,7 @@ final class StatText {
         proposals(ensemble));
   }
 
-  /** Of a leader. */
+  /** Returns the proposal sizes line on a leader, and an empty string otherwise. */
   private static String proposals(Ensemble ensemble) {
     Peers peers = ensemble.peers();
     if (peers == null || !(ensemble.role() instanceof Leading)) {
@@ -82,12 +82,12 @@ final class StatText {
         + "\n";
   }
 
-  /** A stock server keeps the root under two names and counts both. */
+  /** Returns the znode count. Apache ZooKeeper stores the root under two names and counts both. */
   static int nodeCount(Ensemble ensemble) {
     return ensemble.tree().image().count() + 1;
   }
 
-  /** Whole milliseconds before 3.6. */
+  /** Returns the average latency, which is in whole milliseconds before ZooKeeper 3.6. */
   static Number average(TextRelease texts, Latency latency) {
     return texts.isFrom(TextRelease.R3_9)
         ? (Number) averageMs(latency)
@@ -100,7 +100,10 @@ final class StatText {
         .doubleValue();
   }
 
-  /** Without the closing bracket. The number is 1 while requests may come, and 0 after a word. */
+  /**
+   * Returns a connection's line without its closing parenthesis. The interest ops are 1 while
+   * requests are being read and 0 after a four-letter word.
+   */
   private static String brief(Client client) {
     ConnectionStats stats = client.stats();
     return " "

@@ -4,13 +4,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The number that {@code stmk} sets and {@code gtmk} tells. For any thread.
+ * The trace mask that {@code stmk} sets and {@code gtmk} returns. Thread-safe.
  *
- * <p>In stock its bits choose among traces that appear when a logger is at TRACE besides; here
- * loggers alone choose, so the number is kept and told, and its change is logged.
+ * <p>In Apache ZooKeeper its bits select which TRACE messages are logged. In Castellan only log
+ * levels do that, so the mask is stored and reported but has no effect.
  */
 final class TraceMask {
-  /** What a stock server starts with: requests, quorum packets, sessions and warnings. */
+  /** Apache ZooKeeper's default: client requests, quorum packets, sessions and warnings. */
   private static final long DEFAULT = 0x132;
 
   private static final Logger log = LoggerFactory.getLogger(TraceMask.class);
@@ -23,7 +23,7 @@ final class TraceMask {
 
   long set(long newMask) {
     mask = newMask;
-    log.info("trace mask set mask=0x{}", Long.toHexString(newMask));
+    log.info("Set the ZooKeeper trace mask mask=0x{}", Long.toHexString(newMask));
     return newMask;
   }
 }

@@ -8,7 +8,10 @@ import io.castellan.server.zk.tree.WatchTable;
 import io.castellan.server.zk.tree.Watcher;
 import io.castellan.zk.protocol.jute.NullString;
 
-/** The texts of {@code wchs}, {@code wchc} and {@code wchp}, which tell of data watches only. */
+/**
+ * Formats the output of the {@code wchs}, {@code wchc} and {@code wchp} four-letter words, which
+ * report only data watches.
+ */
 final class WatchText {
   private WatchText() {}
 

@@ -1,10 +1,10 @@
 /**
- * What operators ask a server: the four-letter words, in the text that the tools of many years
- * parse.
+ * The operator interfaces of the ZooKeeper server: four-letter words, the AdminServer and the
+ * Prometheus endpoint, in the formats that existing tools parse.
  *
- * <p>The texts are made on the ensemble lane, which owns what they tell; those about directories
- * are made beside it, because that lane does not wait for a disk. A metric that this server does
- * not measure is not listed; a zero that never counts would lie.
+ * <p>Server state is read on the ensemble lane, which owns it. Directory sizes are computed on the
+ * admin lane, because the ensemble lane must not block on disk I/O. A metric that Castellan does
+ * not measure is omitted, because a constant zero would be misleading.
  */
 @NullMarked
 package io.castellan.server.zk.admin;

@@ -7,7 +7,8 @@ import io.castellan.zk.protocol.jute.NullString;
 import java.util.List;
 
 /**
- * One line: {@code key=value} with tabs between, in stock's order, keys without a value left out.
+ * Builds one audit log line of tab-separated {@code key=value} pairs in Apache ZooKeeper's order.
+ * Keys without a value are omitted.
  */
 final class AuditLine {
   private static final int MAX_VALUE = 4096;
@@ -22,21 +23,25 @@ final class AuditLine {
     return with("user", name);
   }
 
-  /** Those who ask, by their names. */
+  /**
+   * Adds the user field: the names of the client's authenticated ids, followed by its IP address.
+   */
   AuditLine users(List<Id> identities) {
     StringBuilder names = new StringBuilder();
     String ip = "";
     for (Id id : identities) {
       if (id.scheme().equals("ip")) {
         ip = id.id();
-      } else if (!id.scheme().equals("super")) { // which is nobody's name
+      } else if (!id.scheme().equals("super")) { // not a user name
         names.append(nameOf(id)).append(',');
       }
     }
     return user(names.append(ip).toString());
   }
 
-  /** Of {@code name:digest} the name. */
+  /**
+   * Returns the user name of an id. For a digest id, {@code name:digest}, the digest is dropped.
+   */
   private static String nameOf(Id id) {
     int colon = id.id().indexOf(':');
     return id.scheme().equals("digest") && colon >= 0 ? id.id().substring(0, colon) : id.id();
@@ -65,7 +70,7 @@ final class AuditLine {
       entries.append(NullString.printable(entry.id().id())).append(':');
       entries.append(letters(entry.perms()));
       if (entries.length() > MAX_VALUE) {
-        break; // a list of thousands is cut below
+        break; // with() truncates the value anyway
       }
     }
     return with("acl", entries.toString());
@@ -83,7 +88,10 @@ final class AuditLine {
     return with("result", result).text.toString();
   }
 
-  /** Without what would look like another key or another line, and of a bounded length. */
+  /**
+   * Appends a pair. Removes control characters, which could forge another field or line, and
+   * truncates long values.
+   */
   private AuditLine with(String key, String value) {
     if (!text.isEmpty()) {
       text.append('\t');

@@ -21,7 +21,10 @@ import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the audit log ({@code zookeeper.audit.enable}). Told on the ensemble lane. */
+/**
+ * Writes the audit log ({@code zookeeper.audit.enable}). Called on the ensemble lane unless a
+ * method says otherwise.
+ */
 public final class AuditLog {
   private static final Logger lines =
       LoggerFactory.getLogger("org.apache.zookeeper.audit.Slf4jAuditLogger");
@@ -34,27 +37,29 @@ public final class AuditLog {
   private final String systemUser;
 
   /**
-   * Who asks for a change.
+   * The client that requested a write.
    *
-   * @param identities what the connection has proved, its address among it
+   * @param identities the connection's authenticated ids, including its IP address
    */
   public record Asker(long sessionId, String ip, List<Id> identities) {}
 
   /**
+   * Creates the audit log.
+   *
    * @param writer the lane that writes the lines
-   * @param systemUser the user that this process runs as
+   * @param systemUser the OS user that this process runs as
    */
   public AuditLog(Lane writer, String systemUser) {
     this.writer = writer;
     this.systemUser = systemUser;
   }
 
-  /** The server answers, or could not start. For any thread. */
+  /** Logs a successful or failed server start. May be called from any thread. */
   public void onStart(boolean success) {
     write(ofSystem().operation("serverStart").result(success ? SUCCESS : FAILURE));
   }
 
-  /** The server was told to stop. For any thread. */
+  /** Logs that server shutdown was invoked. May be called from any thread. */
   public void onStop() {
     write(ofSystem().operation("serverStop").result("invoked"));
   }
@@ -64,11 +69,10 @@ public final class AuditLog {
   }
 
   /**
-   * A change that was asked for has happened, or failed.
+   * Logs a successful or failed client write.
    *
-   * @param op the operation
-   * @param request its record
-   * @param planned what came of it
+   * @param request the decoded request body
+   * @param planned the resulting transaction
    */
   public void onWrite(Asker asker, OpCode op, Object request, PlannedTxn planned) {
     boolean failed = planned.txn().txn() instanceof ErrorTxn;
@@ -99,10 +103,11 @@ public final class AuditLog {
   }
 
   /**
-   * One change.
+   * Logs a single operation.
    *
-   * @param made the path that it led to
-   * @param alone whether it is no part of a multi: then the type of a numbered node is told
+   * @param made the resulting path, including any sequence number
+   * @param alone whether the operation is outside a multi; only then is the type of a sequential or
+   *     TTL znode logged
    */
   private void onOne(Asker asker, MultiOp op, String made, boolean alone, boolean failed) {
     if (op instanceof Create.Request create) {
@@ -126,7 +131,7 @@ public final class AuditLog {
     write(line.result(result(failed)));
   }
 
-  /** A session has ended, by its client's wish or because its time was over. */
+  /** Logs the ephemeral znodes that were deleted when a session was closed or expired. */
   public void onSessionEnded(long sessionId, List<Change> changes) {
     for (Change change : changes) {
       if (change.kind() == Change.Kind.DELETED) {

@@ -1,14 +1,14 @@
 /**
- * Who changed what: a line for every change that a client asked for, for every ephemeral node that
- * went with its session, and for the server's start and stop (ZOOKEEPER-1260).
+ * The audit log (ZOOKEEPER-1260). It has one line for every client write, for every ephemeral znode
+ * deleted with its session, and for server start and stop.
  *
- * <p>The lines and the logger's name ({@code org.apache.zookeeper.audit.Slf4jAuditLogger}) are
- * stock's, for they are what log shippers parse and what logging configurations name.
+ * <p>The line format and the logger name ({@code org.apache.zookeeper.audit.Slf4jAuditLogger})
+ * match Apache ZooKeeper, because log shippers and logging configurations depend on them.
  *
- * <p>What looks wrong and is right: the ensemble lane makes the texts and another lane writes them,
- * because that lane does not wait for a disk; but when more lines stand in the queue than may, it
- * writes by itself. So a disk that is too slow slows the server down, as with stock, and no line is
- * lost nor memory filled.
+ * <p>The ensemble lane formats the lines and a separate lane writes them, so the ensemble lane
+ * normally does not block on disk I/O. When the queue is full, however, the ensemble lane
+ * deliberately writes the line itself. A slow disk then slows the server down, as in Apache
+ * ZooKeeper, instead of losing lines or exhausting memory.
  */
 @NullMarked
 package io.castellan.server.zk.audit;

@@ -13,13 +13,16 @@ import java.util.Map;
  * of work. Owned by one thread.
  */
 public final class AclCache {
-  /** Up to this many pairs of ACL entry and identity, a scan is cheaper than a lookup. */
+  /** Up to this many (ACL entry, id) pairs, a scan is cheaper than a cache lookup. */
   private static final int MAX_UNCACHED_PAIRS = 16;
 
   private final AclRules rules;
   private Map<Key, Boolean> decisions = new HashMap<>();
 
-  /** Both lists are immutable and compared by reference: comparing their contents is a scan. */
+  /**
+   * A cache key. Both lists are immutable and compared by reference, because comparing their
+   * contents would cost as much as the scan.
+   */
   private record Key(List<Acl> acl, Permission wanted, List<Id> identities) {
     @Override
     public boolean equals(Object other) {
@@ -35,12 +38,12 @@ public final class AclCache {
     }
   }
 
-  /** An empty cache of the decisions of these rules. */
+  /** Creates an empty cache in front of the given rules. */
   public AclCache(AclRules rules) {
     this.rules = rules;
   }
 
-  /** See {@link AclRules#allows}. */
+  /** Returns the result of {@link AclRules#allows}, cached for long ACLs. */
   public boolean allows(List<Acl> acl, Permission wanted, List<Id> identities) {
     if ((long) acl.size() * Math.max(1, identities.size()) <= MAX_UNCACHED_PAIRS) {
       return rules.allows(acl, wanted, identities);
@@ -49,7 +52,7 @@ public final class AclCache {
         new Key(acl, wanted, identities), key -> rules.allows(acl, wanted, identities));
   }
 
-  /** Drops all decisions. */
+  /** Removes all cached decisions. */
   public void clear() {
     if (!decisions.isEmpty()) {
       decisions = new HashMap<>();

@@ -14,16 +14,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides by access control lists. Immutable; may be used by any thread.
+ * Checks and validates znode ACLs. Immutable and thread-safe.
  *
- * @param skipAcl whether everything is allowed ({@code zookeeper.skipACL=yes})
- * @param schemes what entries of a list may refer to
+ * @param skipAcl whether all permission checks pass ({@code zookeeper.skipACL=yes})
+ * @param schemes the authentication schemes that ACL entries may use
  */
 public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   private static final String WORLD = "world";
   private static final String AUTH = "auth";
 
-  /** Whether someone with these identities may do something to a node with this list. */
+  /** Returns whether the ACL grants the permission to a client with the given identities. */
   public boolean allows(List<Acl> acl, Permission wanted, List<Id> identities) {
     if (skipAcl || acl.isEmpty()) {
       return true;
@@ -38,9 +38,9 @@ public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   }
 
   /**
-   * Whatever its id is: a stock server that a super user has come to by a certificate forwards his
-   * writes with its subject there. Nobody can claim the scheme, for none of that name proves
-   * anything.
+   * Returns whether any identity has the {@code super} scheme. The id is ignored, because Apache
+   * ZooKeeper forwards the writes of an X.509 super user with the certificate subject as the id. A
+   * client cannot claim this scheme, because no authentication provider has that name.
    */
   private static boolean isSuper(List<Id> identities) {
     for (int i = 0; i < identities.size(); i++) {
@@ -81,7 +81,7 @@ public record AclRules(boolean skipAcl, AuthSchemes schemes) {
       return Resolved.rejected(KeeperError.MARSHALLING_ERROR);
     }
     List<Acl> resolved = new ArrayList<>();
-    // Sorted, not hashed: a client can choose entries whose hash codes collide.
+    // A TreeSet, because a client could choose entries whose hash codes collide.
     Set<Acl> seen = new TreeSet<>(Acl.ORDER);
     long expansionBytes = 0;
     for (Acl entry : requested) {
@@ -114,8 +114,9 @@ public record AclRules(boolean skipAcl, AuthSchemes schemes) {
   }
 
   /**
-   * Apache ZooKeeper removes duplicates before it validates, and fails with a marshalling error if
-   * it has to compare a null scheme or id with that of an earlier entry.
+   * Returns whether removing duplicates would compare a null scheme or id with that of an earlier
+   * entry. Apache ZooKeeper removes duplicates before it validates, and returns a marshalling error
+   * in that case.
    */
   private static boolean hasNullInDuplicate(List<Acl> acl) {
     if (acl.size() < 2) {

@@ -5,34 +5,38 @@ import io.castellan.zk.protocol.data.Id;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One way to prove who one is, and to name in an ACL who may. Immutable; for any thread. */
+/**
+ * An authentication scheme, which authenticates clients and matches their ids against ACL entries.
+ * It corresponds to Apache ZooKeeper's {@code AuthenticationProvider}. Implementations are
+ * immutable and thread-safe.
+ */
 public interface AuthScheme {
-  /** The scheme's name, as identities and ACLs carry it. */
+  /** Returns the scheme name used in ids and ACLs. */
   String name();
 
   /**
-   * The identities that the credentials of an auth packet prove.
+   * Authenticates the credentials of an auth request.
    *
-   * @param credentials as the packet had them, possibly null
-   * @param ip the address that the packet came from
-   * @return null when they prove nothing: the connection is told so and closed
+   * @param credentials the credentials from the request, possibly null
+   * @param ip the client's IP address
+   * @return the authenticated ids, or null on failure, in which case the connection is closed
    */
   @Nullable List<Id> prove(byte @Nullable [] credentials, String ip);
 
-  /** Whether a text may stand in an ACL as an identity of this scheme. */
+  /** Returns whether the string is a valid id for an ACL entry of this scheme. */
   boolean isValid(String id);
 
-  /** The error for an ACL entry of this scheme whose id is null. */
+  /** Returns the error for an ACL entry of this scheme whose id is null. */
   default KeeperError nullIdError() {
     return KeeperError.MARSHALLING_ERROR;
   }
 
-  /** Whether who has proved to be {@code own} is meant by an ACL that names {@code granted}. */
+  /** Returns whether a client's id matches the id of an ACL entry. */
   boolean matches(String own, String granted);
 
   /**
-   * Whether an identity of this scheme says who somebody is, so that {@code auth} in an ACL stands
-   * for it.
+   * Returns whether ids of this scheme identify a user, so that they replace {@code auth} in an
+   * ACL.
    */
   boolean isPersonal();
 }

@@ -6,25 +6,25 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The schemes that a server offers, by name. Immutable; for any thread. */
+/** The authentication schemes enabled on a server, by name. Immutable and thread-safe. */
 public final class AuthSchemes {
-  /** What a stock server offers unless it is told otherwise. */
+  /** The schemes that Apache ZooKeeper enables by default. */
   public static final AuthSchemes DEFAULT =
       new AuthSchemes(List.of(new IpScheme(), DigestScheme.DEFAULT));
 
   private final Map<String, AuthScheme> byName = new LinkedHashMap<>();
 
-  /** Offers these; of two with one name, the later. */
+  /** Creates a registry of the given schemes. If two have the same name, the later one wins. */
   public AuthSchemes(Collection<? extends AuthScheme> schemes) {
     schemes.forEach(scheme -> byName.put(scheme.name(), scheme));
   }
 
-  /** The scheme of that name, or null. */
+  /** Returns the scheme with the given name, or null if it is not enabled. */
   public @Nullable AuthScheme find(String name) {
     return byName.get(name);
   }
 
-  /** Their names, as the log shows them. */
+  /** Returns the comma-separated scheme names, for log messages. */
   @Override
   public String toString() {
     return String.join(",", byName.keySet());

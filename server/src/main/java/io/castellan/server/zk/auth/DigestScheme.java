@@ -10,34 +10,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code digest} scheme: a user and a password, of which the identity holds a hash.
+ * The {@code digest} scheme, whose id is a user name and a hash of the user name and password.
  *
- * @param algorithm of the hash ({@code zookeeper.DigestAuthenticationProvider.digestAlg})
- * @param superDigest the identity that makes its holder the super user ({@code
- *     zookeeper.DigestAuthenticationProvider.superDigest}); empty for none
+ * @param algorithm the hash algorithm ({@code zookeeper.DigestAuthenticationProvider.digestAlg})
+ * @param superDigest the id of the super user ({@code
+ *     zookeeper.DigestAuthenticationProvider.superDigest}), or empty if there is none
  */
 public record DigestScheme(String algorithm, String superDigest) implements AuthScheme {
   /**
-   * Checks that there is such a hash.
+   * Validates the algorithm.
    *
-   * @throws IllegalArgumentException when there is none
+   * @throws IllegalArgumentException if the JVM does not support it
    */
   public DigestScheme {
     hash(algorithm);
   }
 
-  /** The scheme's name. */
   public static final String NAME = "digest";
 
-  /** The identity that passes every check. */
+  /** The super user's id, which passes every permission check. */
   public static final Id SUPER = new Id("super", "");
 
-  /** What a stock server has unless it is told otherwise. */
+  /** Apache ZooKeeper's default configuration: SHA1 and no super user. */
   public static final DigestScheme DEFAULT = new DigestScheme("SHA1", "");
 
   /**
-   * The user of {@code user:password}, whom nothing contradicts: with another password it is
-   * another identity.
+   * Returns the id for {@code user:password}. A wrong password does not fail; it only produces a
+   * different id.
    */
   @Override
   public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
@@ -53,11 +52,12 @@ public record DigestScheme(String algorithm, String superDigest) implements Auth
     return identities;
   }
 
-  /** {@code user:} and the hash of {@code user:password}. */
+  /** Returns {@code user:} followed by the Base64 hash of {@code user:password}. */
   private String identity(byte[] credentials) {
     String text = new String(credentials, StandardCharsets.UTF_8);
     String user = text.split(":", 2)[0];
-    // Of the text, as stock: bytes that are no UTF-8 count as what they were read as.
+    // Like Apache ZooKeeper, hash the decoded string, so invalid UTF-8 is hashed as replacement
+    // characters.
     byte[] hash = hash(algorithm).digest(text.getBytes(StandardCharsets.UTF_8));
     return user + ":" + Base64.getEncoder().encodeToString(hash);
   }
@@ -67,12 +67,18 @@ public record DigestScheme(String algorithm, String superDigest) implements Auth
       return MessageDigest.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalArgumentException(
-          "zookeeper.DigestAuthenticationProvider.digestAlg: " + algorithm + " (expected: a hash)",
+          "zookeeper.DigestAuthenticationProvider.digestAlg is "
+              + algorithm
+              + ", which this JVM does not support. Use a MessageDigest algorithm such as SHA1 or"
+              + " SHA-256",
           e);
     }
   }
 
-  /** Whether a text is {@code user:hash}. Like Apache ZooKeeper, this ignores trailing colons. */
+  /**
+   * Returns whether the id has the form {@code user:hash}. Like Apache ZooKeeper, this ignores
+   * trailing colons.
+   */
   @Override
   public boolean isValid(String id) {
     int end = id.length();

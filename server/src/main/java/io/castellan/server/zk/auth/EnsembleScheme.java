@@ -8,13 +8,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code ensemble} scheme: a client says which ensemble it means to talk to, and is sent away
- * when it is another. It proves no identity (ZOOKEEPER-3188).
+ * The {@code ensemble} scheme (ZOOKEEPER-3188). A client names the ensemble that it expects, and is
+ * disconnected if this is a different one. The scheme yields no id.
  *
- * @param names what this ensemble is called; empty when any name will do
+ * @param names the names of this ensemble; if empty, any name is accepted
  */
 public record EnsembleScheme(Set<String> names) implements AuthScheme {
-  /** The scheme's name. */
   public static final String NAME = "ensemble";
 
   @Override

@@ -5,9 +5,8 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The {@code ip} scheme: the address of the client, compared by its first bits. */
+/** The {@code ip} scheme, which matches the client's address against an address or a CIDR range. */
 public record IpScheme() implements AuthScheme {
-  /** The scheme's name. */
   public static final String NAME = "ip";
 
   @Override
@@ -15,7 +14,7 @@ public record IpScheme() implements AuthScheme {
     return NAME;
   }
 
-  /** Whatever the credentials: the address speaks for itself. */
+  /** Returns the client's address as its id, ignoring the credentials. */
   @Override
   public List<Id> prove(byte @Nullable [] credentials, String ip) {
     return List.of(new Id(NAME, ip));
@@ -26,13 +25,13 @@ public record IpScheme() implements AuthScheme {
     return false;
   }
 
-  /** Whether a text is {@code address} or {@code address/bits}. */
+  /** Returns whether the id has the form {@code address} or {@code address/bits}. */
   @Override
   public boolean isValid(String id) {
     return bits(id) >= 0;
   }
 
-  /** Whether an address lies in {@code address/bits}. */
+  /** Returns whether the client's address is within {@code address/bits}. */
   @Override
   public boolean matches(String address, String granted) {
     byte[] own = NetUtil.createByteArrayFromIpAddressString(address);
@@ -56,7 +55,7 @@ public record IpScheme() implements AuthScheme {
     return NetUtil.createByteArrayFromIpAddressString(slash < 0 ? id : id.substring(0, slash));
   }
 
-  /** How many bits of the address count; -1 when the text is not valid. */
+  /** Returns the prefix length of an id in bits, or -1 if the id is invalid. */
   private static int bits(String id) {
     byte[] address = address(id);
     if (address == null) {

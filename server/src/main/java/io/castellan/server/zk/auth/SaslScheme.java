@@ -5,14 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code sasl} scheme: a name that was proved by a SASL exchange, which has requests of its
- * own.
+ * The {@code sasl} scheme, whose ids come from a SASL exchange instead of an auth request.
  *
- * @param anyUser the name in an ACL that every SASL user has ({@code zookeeper.letAnySaslUserDoX});
- *     empty for none
+ * @param anyUser an ACL id that matches every SASL user ({@code zookeeper.letAnySaslUserDoX}), or
+ *     empty if there is none
  */
 public record SaslScheme(String anyUser) implements AuthScheme {
-  /** The scheme's name. */
   public static final String NAME = "sasl";
 
   private static final String SUPER = "super";
@@ -22,13 +20,18 @@ public record SaslScheme(String anyUser) implements AuthScheme {
     return NAME;
   }
 
-  /** An auth packet proves nothing here. */
+  /**
+   * Always fails, because SASL clients authenticate with SASL requests instead of auth requests.
+   */
   @Override
   public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
     return null;
   }
 
-  /** Whether it has the form of a Kerberos principal; a name without {@code @} always has. */
+  /**
+   * Returns whether the id is a well-formed Kerberos principal. A name without {@code @} is always
+   * valid.
+   */
   @Override
   public boolean isValid(String id) {
     int at = id.indexOf('@');
@@ -39,7 +42,9 @@ public record SaslScheme(String anyUser) implements AuthScheme {
     return id.indexOf('@', at + 1) < 0 && slash < at && id.indexOf('/', slash + 1) < 0;
   }
 
-  /** The user {@code super} is meant by every name, as with stock. */
+  /**
+   * Returns whether the ids match. As in Apache ZooKeeper, the user {@code super} matches every id.
+   */
   @Override
   public boolean matches(String own, String granted) {
     return own.equals(SUPER)

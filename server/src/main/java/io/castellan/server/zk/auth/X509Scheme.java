@@ -7,14 +7,12 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code x509} scheme: the subject of the certificate that a client has shown when it
- * connected.
+ * The {@code x509} scheme, whose id is the subject of the client's TLS certificate.
  *
- * @param superUser the subject that passes every check ({@code
- *     zookeeper.X509AuthenticationProvider.superUser}); empty for none
+ * @param superUser the subject that passes every permission check ({@code
+ *     zookeeper.X509AuthenticationProvider.superUser}), or empty if there is none
  */
 public record X509Scheme(String superUser) implements AuthScheme {
-  /** The scheme's name. */
   public static final String NAME = "x509";
 
   @Override
@@ -22,13 +20,13 @@ public record X509Scheme(String superUser) implements AuthScheme {
     return NAME;
   }
 
-  /** Credentials prove nothing here: only the certificate does, see {@link #identities}. */
+  /** Always fails, because x509 ids come only from the TLS certificate; see {@link #identities}. */
   @Override
   public @Nullable List<Id> prove(byte @Nullable [] credentials, String ip) {
     return null;
   }
 
-  /** The identities of who holds the certificate of this subject. */
+  /** Returns the ids of a client whose certificate has the given subject. */
   public List<Id> identities(X500Principal subject) {
     String name = subject.getName();
     List<Id> identities = new ArrayList<>(2);
@@ -39,7 +37,7 @@ public record X509Scheme(String superUser) implements AuthScheme {
     return identities;
   }
 
-  /** Whether a text is a distinguished name. */
+  /** Returns whether the id is a valid distinguished name. */
   @Override
   public boolean isValid(String id) {
     try {

@@ -1,8 +1,8 @@
 /**
- * Who a client is and what that lets it do: access control lists, the identities of connections and
- * the schemes they come from.
+ * ZooKeeper authentication and authorization: ACLs, the ids of a connection, and the authentication
+ * schemes that produce them.
  *
- * <p>Core: no clock, no file, no thread.
+ * <p>This package is pure logic, with no clock, I/O or threads.
  */
 @NullMarked
 package io.castellan.server.zk.auth;

@@ -13,8 +13,8 @@ import javax.management.ReflectionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bean made of attributes to read and operations without arguments. Filled before it is
- * registered, immutable from then on; asked by the threads of JMX clients.
+ * An MBean with read-only attributes and operations that take no arguments. It is populated before
+ * registration and immutable afterwards. JMX client threads call it.
  */
 final class Bean implements DynamicMBean {
   private final String description;
@@ -23,7 +23,9 @@ final class Bean implements DynamicMBean {
   private final Map<String, BeanOperation> operations = new LinkedHashMap<>();
 
   /**
-   * @param view how attributes are looked at and operations carried out
+   * Creates an empty MBean.
+   *
+   * @param view reads attributes and runs operations on the ensemble lane
    */
   Bean(String description, LaneView view) {
     this.description = description;
@@ -49,7 +51,10 @@ final class Bean implements DynamicMBean {
     return attribute.onLane() ? view.look(attribute.value()) : attribute.value().get();
   }
 
-  /** All in one visit to the lane; names that nobody knows are left out, as the contract has it. */
+  /**
+   * Reads all lane-owned attributes in a single lane task. Unknown names are omitted, as the JMX
+   * contract requires.
+   */
   @Override
   public AttributeList getAttributes(String[] names) {
     Map<String, Object> values = new LinkedHashMap<>();
@@ -77,7 +82,7 @@ final class Bean implements DynamicMBean {
   @Override
   public void setAttribute(Attribute attribute) throws AttributeNotFoundException {
     throw new AttributeNotFoundException(
-        attribute.getName() + ": not to be set here (expected: in zoo.cfg)");
+        attribute.getName() + " is read-only; configure the server in zoo.cfg instead");
   }
 
   @Override

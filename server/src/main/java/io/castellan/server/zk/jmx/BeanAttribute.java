@@ -3,11 +3,11 @@ package io.castellan.server.zk.jmx;
 import java.util.function.Supplier;
 
 /**
- * Something that a bean tells.
+ * A read-only MBean attribute.
  *
- * @param type as JMX names it, such as {@code long}
- * @param onLane whether it is looked at on the ensemble lane; otherwise by the thread that asks,
- *     which may wait for a disk
+ * @param type the JMX type name, such as {@code long}
+ * @param onLane whether the value is read on the ensemble lane; otherwise it is read on the JMX
+ *     client's thread, which may block on disk I/O
  */
 record BeanAttribute(
     String name, String type, String description, boolean onLane, Supplier<Object> value) {
@@ -31,7 +31,7 @@ record BeanAttribute(
     return new BeanAttribute(name, String.class.getName(), description, true, value);
   }
 
-  /** The same, looked at by the thread that asks. */
+  /** Returns a copy of this attribute that is read on the JMX client's thread. */
   BeanAttribute late() {
     return new BeanAttribute(name, type, description, false, value);
   }

@@ -7,10 +7,10 @@ import javax.management.MalformedObjectNameException;
 import javax.management.ObjectName;
 
 /**
- * The names of the beans of one server, as stock makes them: the path to a bean, a key for each
- * step.
+ * Builds the MBean object names of one server in Apache ZooKeeper's format, which has one key
+ * ({@code name0}, {@code name1}, ...) for each segment of the MBean's path.
  *
- * @param path the steps to the server itself, such as {@code StandaloneServer_port2181}
+ * @param path the path of the server's own MBean, such as {@code StandaloneServer_port2181}
  */
 record BeanNames(List<String> path) {
   private static final String DOMAIN = "org.apache.ZooKeeperService";
@@ -20,29 +20,30 @@ record BeanNames(List<String> path) {
   }
 
   /**
-   * Of a member of an ensemble.
+   * Returns the names for an ensemble member.
    *
-   * @param role such as {@code leader}; one that looks for a leader serves nobody, and has no bean
+   * @param role the member's role, such as {@code leader}; a LOOKING member serves no clients and
+   *     has no server MBean
    */
   static BeanNames member(long id, String role) {
     String title = role.substring(0, 1).toUpperCase(Locale.ROOT) + role.substring(1);
     return new BeanNames(List.of("ReplicatedServer_id" + id, "replica." + id, title));
   }
 
-  /** Of an ensemble, as one of its members shows it. */
+  /** Returns the names for the quorum MBean that the given member registers. */
   static BeanNames quorum(long id) {
     return new BeanNames(List.of("ReplicatedServer_id" + id));
   }
 
-  /** Of a server, below the ensemble. */
+  /** Returns the name of a peer's MBean under the quorum MBean. */
   ObjectName replica(long id) {
     return below("replica." + id);
   }
 
   /**
-   * Of a learner, below its leader.
+   * Returns the name of a learner's MBean under the leader's MBean.
    *
-   * @param peer {@code /address:port}
+   * @param peer the learner's address as {@code /address:port}
    */
   ObjectName learner(String peer, long id) {
     return below(
@@ -60,9 +61,10 @@ record BeanNames(List<String> path) {
   }
 
   /**
-   * A connection's.
+   * Returns the name of a client connection's MBean.
    *
-   * @param peer {@code /address:port}; an IPv6 address has colons, which are quoted
+   * @param peer the client's address as {@code /address:port}; an IPv6 address is quoted because it
+   *     contains colons
    */
   ObjectName connection(String peer, long sessionId) {
     String address = peer.substring(1, Math.max(1, peer.lastIndexOf(':')));

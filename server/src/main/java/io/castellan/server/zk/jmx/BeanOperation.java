@@ -3,9 +3,9 @@ package io.castellan.server.zk.jmx;
 import java.util.function.Supplier;
 
 /**
- * Something that a bean does, on the ensemble lane.
+ * An MBean operation, which runs on the ensemble lane.
  *
- * @param type of what it returns, as JMX names it
+ * @param type the JMX name of the return type
  */
 record BeanOperation(String name, String type, String description, Supplier<Object> action) {
   static final String VOID = "void";

@@ -13,15 +13,16 @@ import io.castellan.server.zk.request.ConnectionStats;
 import io.castellan.server.zk.session.Session;
 import java.util.function.Function;
 
-/** The bean of a connection that holds a session. */
+/** Builds the MBean of a client connection that has a session. */
 final class ConnectionBean {
   private ConnectionBean() {}
 
   static Bean of(AdminRooms rooms, Client client, Session session, LaneView view) {
     ConnectionStats stats = client.stats();
-    Bean bean = new Bean("A client's connection", view);
-    bean.with(ofText("SourceIP", "Address and port", () -> client.peer().substring(1)).late())
-        .with(ofText("SessionId", "The session", () -> hex(session.id())).late())
+    Bean bean = new Bean("ZooKeeper client connection", view);
+    bean.with(
+            ofText("SourceIP", "Client address and port", () -> client.peer().substring(1)).late())
+        .with(ofText("SessionId", "Session id", () -> hex(session.id())).late())
         .with(ofInt("SessionTimeout", "Milliseconds", session::timeoutMs))
         .with(
             new BeanAttribute(
@@ -30,26 +31,41 @@ final class ConnectionBean {
                 "Paths of the session's ephemeral znodes",
                 true,
                 () -> ephemerals(rooms, session)))
-        .with(text("StartedTime", "When it came", stats, s -> DateText.of(s.establishedMs())))
-        .with(ofLong("OutstandingRequests", "Not answered", () -> (long) client.outstanding()))
+        .with(
+            text(
+                "StartedTime",
+                "Time at which the connection was established",
+                stats,
+                s -> DateText.of(s.establishedMs())))
+        .with(
+            ofLong(
+                "OutstandingRequests",
+                "Number of requests awaiting a response",
+                () -> (long) client.outstanding()))
         .with(ofLong("PacketsReceived", "Requests", stats::received))
-        .with(ofLong("PacketsSent", "Answers and events", stats::sent))
+        .with(ofLong("PacketsSent", "Number of responses and watch events sent", stats::sent))
         .with(ofLong("MinLatency", "Milliseconds", () -> stats.latency().minMs()))
         .with(ofLong("AvgLatency", "Milliseconds", () -> (long) stats.latency().averageMs()))
         .with(ofLong("MaxLatency", "Milliseconds", () -> stats.latency().maxMs()))
         .with(ofLong("LastLatency", "Milliseconds", stats::lastLatencyMs))
-        .with(text("LastOperation", "Short name", stats, ConnectionStats::lastOperation))
-        .with(text("LastCxid", "The client's number", stats, s -> hex(s.lastXid())))
-        .with(text("LastZxid", "Of the last answer", stats, s -> hex(s.lastZxid())))
+        .with(
+            text(
+                "LastOperation",
+                "Abbreviated name of the last operation",
+                stats,
+                ConnectionStats::lastOperation))
+        .with(text("LastCxid", "Client xid of the last request", stats, s -> hex(s.lastXid())))
+        .with(text("LastZxid", "Zxid of the last response", stats, s -> hex(s.lastZxid())))
         .with(
             text(
                 "LastResponseTime",
-                "When the last answer went",
+                "Time of the last response",
                 stats,
                 s -> DateText.of(rooms.wallClockMs(s.lastResponseMs()))));
-    return bean.with(doing("terminateSession", "End the session", () -> terminate(rooms, session)))
+    return bean.with(
+            doing("terminateSession", "Close the session", () -> terminate(rooms, session)))
         .with(doing("terminateConnection", "Close the connection", client::drop))
-        .with(doing("resetCounters", "Count from nothing again", stats::reset));
+        .with(doing("resetCounters", "Reset the connection's statistics", stats::reset));
   }
 
   private static BeanAttribute text(

@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beans of an ensemble, as one of its members shows it: the quorum, each server, and who learns
- * from this one. Owned by the admin lane.
+ * Registers the MBeans that an ensemble member exposes for the quorum, each peer, and each learner
+ * connected to it. Owned by the admin lane.
  */
 final class EnsembleBeans {
   private final AdminRooms rooms;
@@ -36,10 +36,10 @@ final class EnsembleBeans {
   private final BeanRegistry registry = new BeanRegistry();
   private @Nullable Seen shown;
 
-  /** A learner's connection. */
+  /** A learner's connection to this leader. */
   record Link(long connection, long serverId, String address) {}
 
-  /** What decides which beans there are. */
+  /** The ensemble state that determines which MBeans exist. */
   record Seen(String mode, Membership membership, List<Link> learners) {}
 
   EnsembleBeans(
@@ -51,7 +51,7 @@ final class EnsembleBeans {
     this.view = view;
   }
 
-  /** On the ensemble lane. */
+  /** Returns the current ensemble state. Call on the ensemble lane. */
   Seen look() {
     List<Link> learners = new ArrayList<>();
     if (rooms.ensemble().role() instanceof Leading leading) {
@@ -82,11 +82,11 @@ final class EnsembleBeans {
     for (Link link : now.learners) {
       registry.register(
           BeanNames.member(member.id(), now.mode).learner(link.address, link.serverId),
-          new Bean("A learner's connection", view)
+          new Bean("Connection from a learner to the leader", view)
               .with(
                   doing(
                       "terminateConnection",
-                      "Close it; the learner comes back",
+                      "Close the connection; the learner reconnects",
                       () -> peers.disconnect(link.connection))));
     }
   }
@@ -96,50 +96,84 @@ final class EnsembleBeans {
   }
 
   private Bean quorum() {
-    return new Bean("An ensemble", view)
-        .with(ofText("Name", "The bean's", () -> "ReplicatedServer_id" + member.id()).late())
+    return new Bean("ZooKeeper ensemble", view)
+        .with(ofText("Name", "MBean name", () -> "ReplicatedServer_id" + member.id()).late())
         .with(ofInt("QuorumSize", "Voters", () -> peers.membership().voters().size()))
         .with(ofInt("InitLimit", "Ticks", summary::initLimit).late())
         .with(ofInt("SyncLimit", "Ticks", summary::syncLimit).late())
-        .with(ofBoolean("SslQuorum", "Whether servers speak TLS", member.speaksTls()))
-        .with(ofBoolean("PortUnification", "Whether they need not", member.acceptsPlain()))
-        .with(ofBoolean("DigestEnabled", "Whether trees are compared", member.digest()))
+        .with(ofBoolean("SslQuorum", "Whether quorum connections use TLS", member.speaksTls()))
+        .with(
+            ofBoolean(
+                "PortUnification",
+                "Whether the quorum ports also accept plaintext connections",
+                member.acceptsPlain()))
+        .with(ofBoolean("DigestEnabled", "Whether data tree digests are checked", member.digest()))
         .with(ofLong("ObserverElectionDelayMS", "Milliseconds", member::observerDelayMs).late());
   }
 
   private Bean election() {
     long begunMs = rooms.wallClockMs(rooms.lane().clock().monotonicMs());
-    return new Bean("An election", view)
-        .with(ofText("Name", "The bean's", () -> "LeaderElection").late())
-        .with(ofText("StartTime", "Since when it is looked at", () -> DateText.of(begunMs)).late());
+    return new Bean("Leader election in progress", view)
+        .with(ofText("Name", "MBean name", () -> "LeaderElection").late())
+        .with(
+            ofText(
+                    "StartTime",
+                    "Approximate time at which the election started",
+                    () -> DateText.of(begunMs))
+                .late());
   }
 
-  /** Another server. */
   private Bean remote(ServerLine server) {
-    return addLine(new Bean("Another server of the ensemble", view), server.id());
+    return addLine(new Bean("Remote quorum peer", view), server.id());
   }
 
   private Bean local() {
     ConfigSummary config = rooms.config();
     long startedMs = rooms.wallClockMs(rooms.startedMs());
-    return addLine(new Bean("This server, as one of the ensemble", view), member.id())
-        .with(ofText("StartTime", "When it started", () -> DateText.of(startedMs)).late())
-        .with(ofText("State", "What it does", this::state))
+    return addLine(new Bean("Local quorum peer", view), member.id())
+        .with(
+            ofText("StartTime", "Time at which the server started", () -> DateText.of(startedMs))
+                .late())
+        .with(
+            ofText(
+                "State",
+                "Peer state: leading, following, observing or leaderelection",
+                this::state))
         .with(ofInt("TickTime", "Milliseconds", config::tickMs).late())
         .with(ofInt("MinSessionTimeout", "Milliseconds", config::minSessionTimeoutMs).late())
         .with(ofInt("MaxSessionTimeout", "Milliseconds", config::maxSessionTimeoutMs).late())
-        .with(ofInt("MaxClientCnxnsPerHost", "Of an address", config::maxClientConnections).late())
-        .with(ofInt("MaxCnxns", "Most connections; 0 for no limit", member::maxConnections).late())
+        .with(
+            ofInt(
+                    "MaxClientCnxnsPerHost",
+                    "Maximum number of connections per client address",
+                    config::maxClientConnections)
+                .late())
+        .with(
+            ofInt(
+                    "MaxCnxns",
+                    "Maximum number of client connections; 0 for no limit",
+                    member::maxConnections)
+                .late())
         .with(ofInt("InitLimit", "Ticks", summary::initLimit).late())
         .with(ofInt("SyncLimit", "Ticks", summary::syncLimit).late())
-        .with(ofInt("ElectionType", "The way of electing", () -> 3).late())
-        .with(ofLong("ConfigVersion", "The ensemble's", () -> peers.membership().version()))
-        .with(ofText("QuorumSystemInfo", "The ensemble", () -> peers.membership().text()))
+        .with(
+            ofInt("ElectionType", "Election algorithm; always 3 (FastLeaderElection)", () -> 3)
+                .late())
+        .with(
+            ofLong(
+                "ConfigVersion",
+                "Version of the ensemble's dynamic configuration",
+                () -> peers.membership().version()))
+        .with(
+            ofText(
+                "QuorumSystemInfo",
+                "The ensemble's dynamic configuration",
+                () -> peers.membership().text()))
         .with(
             new BeanAttribute(
                 "PartOfEnsemble",
                 "boolean",
-                "Whether it is one of the ensemble",
+                "Whether this server is in the current configuration",
                 true,
                 () -> peers.membership().find(member.id()) != null));
   }
@@ -154,14 +188,30 @@ final class EnsembleBeans {
   }
 
   private Bean addLine(Bean bean, long id) {
-    return bean.with(ofText("Name", "The bean's", () -> "replica." + id).late())
-        .with(ofText("QuorumAddress", "For learners", line(id, ServerLine.Address::quorumPort)))
-        .with(ofText("ElectionAddress", "For votes", line(id, ServerLine.Address::electionPort)))
-        .with(ofText("ClientAddress", "For clients", () -> clientAddress(id)))
-        .with(ofText("LearnerType", "Whether it votes", () -> learnerType(id)))
+    return bean.with(ofText("Name", "MBean name", () -> "replica." + id).late())
+        .with(
+            ofText(
+                "QuorumAddress",
+                "Address on which the server accepts learners",
+                line(id, ServerLine.Address::quorumPort)))
+        .with(
+            ofText(
+                "ElectionAddress",
+                "Address used for leader election",
+                line(id, ServerLine.Address::electionPort)))
+        .with(
+            ofText(
+                "ClientAddress",
+                "Address on which the server accepts clients",
+                () -> clientAddress(id)))
+        .with(ofText("LearnerType", "PARTICIPANT or OBSERVER", () -> learnerType(id)))
         .with(
             new BeanAttribute(
-                "Leader", "boolean", "Whether it leads", true, () -> peers.leader() == id));
+                "Leader",
+                "boolean",
+                "Whether the server is the leader",
+                true,
+                () -> peers.leader() == id));
   }
 
   private Supplier<Object> line(long id, ToIntFunction<ServerLine.Address> port) {

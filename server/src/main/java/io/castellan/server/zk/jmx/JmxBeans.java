@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the beans of a server once there is an MBean server, and then those of connections as
- * they come and go. Owned by the admin lane.
+ * Registers the server's MBeans once the platform MBean server exists, and then keeps them in step
+ * with the server's role and its client connections. Owned by the admin lane.
  */
 public final class JmxBeans implements AutoCloseable {
-  /** A client that attaches needs longer until it can ask. */
+  /** Shorter than the time that an attaching JMX client needs before its first query. */
   private static final long LOOK_MS = 200;
 
-  /** The role of one that serves nobody. */
+  /** The mode of a server that is in leader election and serves no clients. */
   static final String LOOKING = "looking";
 
   private static final Logger log = LoggerFactory.getLogger(JmxBeans.class);
@@ -38,8 +38,10 @@ public final class JmxBeans implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param lane the admin lane, where the rooms' background is too
-   * @param member of an ensemble; null for a server alone
+   * Creates the registrar.
+   *
+   * @param lane the admin lane, which must also be the context's background executor
+   * @param member the quorum peer's configuration, or null for a standalone server
    */
   public JmxBeans(Lane lane, AdminRooms rooms, ZooCfg config, @Nullable MemberView member) {
     this.lane = lane;
@@ -55,7 +57,7 @@ public final class JmxBeans implements AutoCloseable {
             : new EnsembleBeans(rooms, member, peers, summary, view);
   }
 
-  /** Begin to look for an MBean server. For any thread. */
+  /** Starts polling for the platform MBean server. May be called from any thread. */
   public void start() {
     lane.execute(this::look);
   }
@@ -71,7 +73,10 @@ public final class JmxBeans implements AutoCloseable {
     }
   }
 
-  /** There is an MBean server, and this is what we are to our ensemble by now. */
+  /**
+   * Registers the server's MBeans again if its role has changed. Called only once an MBean server
+   * exists.
+   */
   private void onRole(String now) {
     if (closed) {
       return;
@@ -90,7 +95,7 @@ public final class JmxBeans implements AutoCloseable {
   private void onOthers(EnsembleBeans.Seen now) {
     if (others != null && !closed) {
       others.show(now);
-      lane.schedule(LOOK_MS, this::look); // it may be another by then
+      lane.schedule(LOOK_MS, this::look); // keep polling for role and membership changes
     }
   }
 
@@ -110,12 +115,15 @@ public final class JmxBeans implements AutoCloseable {
       }
       registry.register(names.server(), server);
       registry.register(names.tree(), TreeBean.of(rooms, view));
-      log.info("jmx beans registered name={}", names.server());
+      log.info("Registered ZooKeeper MBeans name={}", names.server());
       rooms.lane().execute(this::follow);
     }
   }
 
-  /** From here on no connection is missed. On the ensemble lane. */
+  /**
+   * Registers an MBean for every current and future connection with a session. Runs on the ensemble
+   * lane.
+   */
   private void follow() {
     rooms
         .clients()
@@ -147,7 +155,10 @@ public final class JmxBeans implements AutoCloseable {
     }
   }
 
-  /** Take the beans away. By the thread that closes the server, while the lane still runs. */
+  /**
+   * Unregisters all MBeans. Called by the thread that closes the server, while the admin lane is
+   * still running.
+   */
   @Override
   public void close() {
     lane.execute(

@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Lets a thread of a JMX client wait for what a lane knows. For any thread but the lane's. */
+/**
+ * Lets a JMX client thread read lane-owned state and wait for the result. Must not be called on the
+ * lane itself.
+ */
 final class LaneView {
   private static final long PATIENCE_SECONDS = 10;
 
@@ -18,9 +21,9 @@ final class LaneView {
   }
 
   /**
-   * Looks, on the lane.
+   * Runs the supplier on the lane and returns its result.
    *
-   * @throws IllegalStateException when the looking failed, or the lane does not come to it
+   * @throws IllegalStateException if the supplier throws or the lane does not run it in time
    */
   <T> T look(Supplier<T> onLane) {
     CompletableFuture<T> seen = new CompletableFuture<>();
@@ -29,7 +32,7 @@ final class LaneView {
           try {
             seen.complete(onLane.get());
           } catch (RuntimeException e) {
-            seen.completeExceptionally(e); // who only looks must not end the server
+            seen.completeExceptionally(e); // a failed read must not stop the server
           }
         });
     try {
@@ -39,7 +42,12 @@ final class LaneView {
       throw new IllegalStateException("interrupted", e);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "lane: " + lane.name() + " busy (expected: an answer in " + PATIENCE_SECONDS + " s)", e);
+          "Lane "
+              + lane.name()
+              + " is busy and did not run the JMX request within "
+              + PATIENCE_SECONDS
+              + " s)",
+          e);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     }

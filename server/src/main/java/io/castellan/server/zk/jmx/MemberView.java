@@ -3,15 +3,16 @@ package io.castellan.server.zk.jmx;
 import io.castellan.server.config.ZooCfg;
 
 /**
- * What the beans of a member tell of its configuration.
+ * The configuration values that a quorum peer's MBeans report.
  *
- * @param id its number in the ensemble
- * @param speaksTls whether it calls the others by TLS
- * @param acceptsPlain whether it takes their plain calls beside those by TLS
- * @param observerDelayMs how long an observer without a leader lets those who vote be
- * @param mostSnapshots how many observers may be getting the whole state at a time
- * @param mostDiffs how many observers may be getting what they lack at a time
- * @param maxConnections most connections of clients; 0 for no limit
+ * @param id the server id
+ * @param speaksTls whether it connects to other peers with TLS
+ * @param acceptsPlain whether it accepts plaintext peer connections as well as TLS
+ * @param observerDelayMs how long an observer that has lost its leader waits before it joins the
+ *     election
+ * @param mostSnapshots the maximum number of concurrent SNAP syncs to observers
+ * @param mostDiffs the maximum number of concurrent DIFF syncs to observers
+ * @param maxConnections the maximum number of client connections, or 0 for no limit
  */
 public record MemberView(
     long id,
@@ -22,7 +23,7 @@ public record MemberView(
     int mostSnapshots,
     int mostDiffs,
     int maxConnections) {
-  /** By its zoo.cfg. */
+  /** Reads the values from zoo.cfg. */
   public static MemberView of(ZooCfg config, long id) {
     return new MemberView(
         id,

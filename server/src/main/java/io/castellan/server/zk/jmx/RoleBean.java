@@ -10,36 +10,46 @@ import io.castellan.server.zk.ensemble.Leading;
 import io.castellan.server.zk.metrics.ProposalSizes;
 import io.castellan.server.zk.peer.Peers;
 
-/** What the bean of a member tells beyond that of a server alone, by what it is. */
+/** Adds the leader, follower or observer attributes to an ensemble member's server MBean. */
 final class RoleBean {
   private static final int NONE = -1;
 
   private RoleBean() {}
 
-  /** Adds to the bean of a server. */
+  /** Adds the attributes and operations of the given role to the server MBean. */
   static void add(Bean bean, String role, AdminRooms rooms, MemberView member, Peers peers) {
     switch (role) {
       case "leader" -> addLeader(bean, rooms, member, peers);
       case "follower" -> addFollower(bean, rooms, peers);
       case "observer" ->
           addLearner(bean, rooms, peers)
-              .with(ofText("LearnerMaster", "Whom it learns from", peers::leaderAddress));
-      default -> {} // it serves readers only
+              .with(
+                  ofText(
+                      "LearnerMaster",
+                      "Address of the server that this observer syncs from",
+                      peers::leaderAddress));
+      default -> {} // read-only mode has no extra attributes
     }
   }
 
   private static void addLeader(Bean bean, AdminRooms rooms, MemberView member, Peers peers) {
     ProposalSizes sizes = peers.metrics().proposalSizes();
-    bean.with(ofText("CurrentZxid", "The last transaction", () -> zxid(rooms)))
+    bean.with(ofText("CurrentZxid", "Last applied zxid", () -> zxid(rooms)))
         .with(ofInt("LastProposalSize", "Bytes", sizes::last))
         .with(ofInt("MinProposalSize", "Bytes", sizes::min))
         .with(ofInt("MaxProposalSize", "Bytes", sizes::max))
         .with(ofInt("MaxConcurrentSnapSyncs", "Observers", member::mostSnapshots).late())
         .with(ofInt("MaxConcurrentDiffSyncs", "Observers", member::mostDiffs).late())
         .with(electionTime(peers))
-        .with(doing("resetProposalStatistics", "Forget sizes", sizes::reset))
-        .with(learners("followerInfo", "All that learn", rooms, peers, false))
-        .with(learners("nonVotingFollowerInfo", "Without a vote", rooms, peers, true));
+        .with(doing("resetProposalStatistics", "Reset the proposal size statistics", sizes::reset))
+        .with(learners("followerInfo", "List all connected learners", rooms, peers, false))
+        .with(
+            learners(
+                "nonVotingFollowerInfo",
+                "List the connected non-voting learners",
+                rooms,
+                peers,
+                true));
   }
 
   private static BeanOperation learners(
@@ -70,7 +80,7 @@ final class RoleBean {
 
   private static void addFollower(Bean bean, AdminRooms rooms, Peers peers) {
     addLearner(bean, rooms, peers)
-        .with(ofText("LastQueuedZxid", "The last transaction", () -> zxid(rooms)))
+        .with(ofText("LastQueuedZxid", "Last applied zxid", () -> zxid(rooms)))
         .with(ofInt("ObserverMasterPacketSizeLimit", "Bytes; -1 for none", () -> NONE).late())
         .with(ofInt("MaxConcurrentSnapSyncs", "Observers; -1 for none", () -> NONE).late())
         .with(ofInt("MaxConcurrentDiffSyncs", "Observers; -1 for none", () -> NONE).late())
@@ -78,11 +88,11 @@ final class RoleBean {
   }
 
   private static Bean addLearner(Bean bean, AdminRooms rooms, Peers peers) {
-    return bean.with(ofText("QuorumAddress", "Where its leader is", peers::leaderAddress))
+    return bean.with(ofText("QuorumAddress", "Quorum address of the leader", peers::leaderAddress))
         .with(
             ofInt(
                 "PendingRevalidationCount",
-                "Sessions that were asked for",
+                "Number of session revalidations awaiting the leader's response",
                 rooms.ensemble()::pendingResumes));
   }
 

@@ -20,13 +20,15 @@ import io.castellan.server.zk.metrics.ResponseSizes;
 import io.castellan.server.zk.request.ServerStats;
 import java.util.function.Supplier;
 
-/** The bean of the server as a whole. */
+/**
+ * Builds the server's main MBean, with its configuration, traffic, disk and throttling attributes.
+ */
 final class ServerBean {
   private ServerBean() {}
 
   static Bean of(AdminRooms rooms, ZooCfg config, LaneView view) {
     ZooLimits limits = config.limits();
-    Bean bean = new Bean("A ZooKeeper server", view);
+    Bean bean = new Bean("ZooKeeper server", view);
     addIdentity(bean, rooms, config.tls());
     addConfiguration(bean, rooms.config(), limits);
     addTraffic(bean, rooms);
@@ -41,67 +43,74 @@ final class ServerBean {
     String port = tls.port() < 0 ? "" : Integer.toString(tls.port());
     String host = tls.host().isEmpty() ? "0.0.0.0" : tls.host();
     long started = rooms.wallClockMs(rooms.startedMs());
-    bean.with(ofText("Version", "The version", () -> ServerVersion.TEXT).late())
-        .with(ofText("StartTime", "When it started", () -> DateText.of(started)).late())
+    bean.with(ofText("Version", "Server version", () -> ServerVersion.TEXT).late())
+        .with(
+            ofText("StartTime", "Time at which the server started", () -> DateText.of(started))
+                .late())
         .with(
             ofText(
                     "ClientPort",
-                    "The port for clients",
+                    "Plaintext client port",
                     () -> Integer.toString(rooms.config().clientPort()))
                 .late())
-        .with(ofText("SecureClientPort", "The port for TLS", () -> port).late())
+        .with(ofText("SecureClientPort", "TLS client port", () -> port).late())
         .with(
             ofText(
                     "SecureClientAddress",
-                    "The address for TLS",
+                    "TLS client address",
                     () -> port.isEmpty() ? "" : host + ":" + port)
                 .late());
   }
 
   private static void addConfiguration(Bean bean, ConfigSummary config, ZooLimits limits) {
-    bean.with(number("TickTime", "Milliseconds of a tick", config.tickMs()))
+    bean.with(number("TickTime", "Length of a tick in milliseconds", config.tickMs()))
         .with(number("MinSessionTimeout", "Milliseconds", config.minSessionTimeoutMs()))
         .with(number("MaxSessionTimeout", "Milliseconds", config.maxSessionTimeoutMs()))
         .with(
             number(
                 "MaxClientCnxnsPerHost",
-                "Most connections of an address; 0 for no limit",
+                "Maximum number of connections per client address; 0 for no limit",
                 config.maxClientConnections()))
-        .with(number("MaxCnxns", "Most connections; 0 for no limit", limits.maxConnections()))
-        .with(number("JuteMaxBufferSize", "Most bytes of a request", limits.maxRequestBytes()))
-        .with(ofBoolean("ResponseCachingEnabled", "Whether answers are cached", false));
+        .with(
+            number(
+                "MaxCnxns",
+                "Maximum number of client connections; 0 for no limit",
+                limits.maxConnections()))
+        .with(
+            number("JuteMaxBufferSize", "Maximum request size in bytes", limits.maxRequestBytes()))
+        .with(ofBoolean("ResponseCachingEnabled", "Whether responses are cached", false));
   }
 
   private static void addTraffic(Bean bean, AdminRooms rooms) {
     ServerStats stats = rooms.clients().stats();
     ResponseSizes sizes = rooms.metrics().connections().responseSizes();
     bean.with(ofLong("PacketsReceived", "Requests", stats::received))
-        .with(ofLong("PacketsSent", "Answers and events", stats::sent))
+        .with(ofLong("PacketsSent", "Number of responses and watch events sent", stats::sent))
         .with(ofDouble("AvgRequestLatency", "Milliseconds", rooms::averageLatencyMs))
         .with(ofLong("MinRequestLatency", "Milliseconds", () -> stats.latency().minMs()))
         .with(ofLong("MaxRequestLatency", "Milliseconds", () -> stats.latency().maxMs()))
         .with(
             ofLong(
                 "OutstandingRequests",
-                "Requests that are not answered",
+                "Number of requests awaiting a response",
                 () -> rooms.clients().outstanding().count()))
         .with(
             ofLong("NumAliveConnections", "Connections", () -> (long) rooms.clients().all().size()))
         .with(
             ofLong(
                 "AuthFailedCount",
-                "Credentials that proved nothing",
+                "Number of failed authentications",
                 () -> rooms.metrics().lane().authFailedCount()))
         .with(
             ofLong(
                     "NonMTLSRemoteConnCount",
-                    "Connections of other machines that did without TLS",
+                    "Number of plaintext connections from remote hosts",
                     rooms.metrics().connections()::plainFromElsewhere)
                 .late())
         .with(
             ofLong(
                     "NonMTLSLocalConnCount",
-                    "Connections of this machine that did without TLS",
+                    "Number of plaintext connections from the local host",
                     rooms.metrics().connections()::plainFromHere)
                 .late())
         .with(ofInt("LastClientResponseSize", "Bytes", sizes::last))
@@ -112,34 +121,49 @@ final class ServerBean {
   private static void addDisk(Bean bean, AdminRooms rooms) {
     Supplier<Object> snapshotBytes = rooms.config()::snapshotBytes;
     Supplier<Object> logBytes = rooms.config()::logBytes;
-    bean.with(ofLong("DataDirSize", "Bytes of the snapshots' directory", snapshotBytes).late())
-        .with(ofLong("LogDirSize", "Bytes of the logs' directory", logBytes).late())
+    bean.with(
+            ofLong("DataDirSize", "Size of the snapshot directory in bytes", snapshotBytes).late())
+        .with(
+            ofLong("LogDirSize", "Size of the transaction log directory in bytes", logBytes).late())
         .with(
             ofLong(
                 "TxnLogElapsedSyncTime",
-                "Milliseconds that the last force of the log took",
+                "Duration of the last transaction log fsync in milliseconds",
                 () -> rooms.metrics().log().lastForceMs()))
         .with(
             ofLong(
                 "FsyncThresholdExceedCount",
-                "Forces of the log that took too long",
+                "Number of fsyncs that exceeded the warning threshold",
                 () -> rooms.metrics().log().slowForceCount()));
   }
 
   private static void addFlush(Bean bean, ZooFlush flush) {
-    bean.with(ofLong("FlushDelay", "Milliseconds between two forces", flush::delayMs).late())
+    bean.with(
+            ofLong(
+                    "FlushDelay",
+                    "Maximum delay of a transaction log flush in milliseconds",
+                    flush::delayMs)
+                .late())
         .with(
             ofLong(
                     "MaxWriteQueuePollTime",
-                    "Milliseconds without a write that end the delay",
+                    "Milliseconds without a new write after which a delayed flush starts",
                     flush::pollMs)
                 .late())
-        .with(number("MaxBatchSize", "So many writes end it too", flush.maxCount()));
+        .with(
+            number(
+                "MaxBatchSize",
+                "Number of writes at which a delayed flush starts",
+                flush.maxCount()));
   }
 
   private static void addThrottles(Bean bean, ZooThrottle throttle) {
     ZooThrottle.Connections connections = throttle.connections();
-    bean.with(number("ConnectionMaxTokens", "0 for no throttle", connections.tokens()))
+    bean.with(
+            number(
+                "ConnectionMaxTokens",
+                "Size of the connection throttle's token bucket; 0 disables the throttle",
+                connections.tokens()))
         .with(number("ConnectionTokenFillTime", "Milliseconds", connections.fillTimeMs()))
         .with(number("ConnectionTokenFillCount", "Tokens", connections.fillCount()))
         .with(number("ConnectionFreezeTime", "Milliseconds", connections.freezeTimeMs()))
@@ -147,25 +171,37 @@ final class ServerBean {
         .with(share("ConnectionDropDecrease", connections.dropDecrease()))
         .with(share("ConnectionDecreaseRatio", connections.decreaseRatio()));
     ZooThrottle.Requests requests = throttle.requests();
-    bean.with(number("RequestThrottleLimit", "0 for no limit", requests.maxUnderWay()))
+    bean.with(
+            number(
+                "RequestThrottleLimit",
+                "Maximum number of requests in flight; 0 for no limit",
+                requests.maxUnderWay()))
         .with(number("ThrottledOpWaitTime", "Milliseconds", requests.maxWaitMs()))
         .with(
             ofBoolean(
                 "RequestThrottleDropStale",
-                "Whether requests are dropped that nobody waits for",
+                "Whether stale requests are dropped",
                 requests.dropsStale()))
         .with(
             ofBoolean(
                 "RequestStaleLatencyCheck",
-                "Whether a long wait makes a request such a one",
+                "Whether a request is stale once it has waited longer than its session timeout",
                 requests.checksLatency()))
         .with(
             ofBoolean(
                 "RequestStaleConnectionCheck",
-                "Whether a closed connection does",
+                "Whether a request is stale once its connection is closed",
                 requests.checksConnection()))
-        .with(number("LargeRequestThreshold", "Bytes; -1 for none", throttle.large().fromBytes()))
-        .with(number("LargeRequestMaxBytes", "Of all of them", throttle.large().maxBytes()));
+        .with(
+            number(
+                "LargeRequestThreshold",
+                "Size in bytes at which a request counts as large; -1 for no threshold",
+                throttle.large().fromBytes()))
+        .with(
+            number(
+                "LargeRequestMaxBytes",
+                "Maximum total size of large requests in flight, in bytes",
+                throttle.large().maxBytes()));
   }
 
   private static BeanAttribute number(String name, String description, int value) {
@@ -173,32 +209,33 @@ final class ServerBean {
   }
 
   private static BeanAttribute share(String name, double value) {
-    return ofDouble(name, "Of all that come", () -> value).late();
+    return ofDouble(name, "Connection throttle ratio, from 0 to 1", () -> value).late();
   }
 
   private static void addOperations(Bean bean, AdminRooms rooms) {
     ServerStats stats = rooms.clients().stats();
-    bean.with(doing("resetLatency", "Forget latencies", () -> stats.latency().reset()))
-        .with(doing("resetMaxLatency", "Forget the longest", () -> stats.latency().resetMax()))
+    bean.with(doing("resetLatency", "Reset the latency statistics", () -> stats.latency().reset()))
+        .with(
+            doing("resetMaxLatency", "Reset the maximum latency", () -> stats.latency().resetMax()))
         .with(
             doing(
                 "resetFsyncThresholdExceedCount",
-                "Forget forces that took too long",
+                "Reset the count of slow fsyncs",
                 () -> rooms.metrics().log().resetSlowForces()))
         .with(
             doing(
                 "resetAuthFailedCount",
-                "Forget failed credentials",
+                "Reset the count of failed authentications",
                 () -> rooms.metrics().lane().resetAuthFailed()))
         .with(
             doing(
                 "resetNonMTLSConnCount",
-                "Forget connections that did without TLS",
+                "Reset the counts of plaintext connections",
                 rooms.metrics().connections()::resetPlain))
         .with(
             doing(
                 "resetStatistics",
-                "Count from nothing again",
+                "Reset all server statistics",
                 () -> {
                   rooms.resetServer();
                   rooms.metrics().connections().resetPlain();

@@ -5,30 +5,30 @@ import static io.castellan.server.zk.jmx.BeanAttribute.ofText;
 
 import io.castellan.server.zk.admin.AdminRooms;
 
-/** The bean of the tree and its watches. */
+/** Builds the MBean for the data tree and its watches. */
 final class TreeBean {
   private TreeBean() {}
 
   static Bean of(AdminRooms rooms, LaneView view) {
-    return new Bean("The znodes and who watches them", view)
+    return new Bean("ZooKeeper data tree", view)
         .with(ofInt("NodeCount", "Znodes", rooms::nodeCount))
         .with(ofInt("WatchCount", "Watches", () -> rooms.ensemble().watches().watchCount()))
         .with(
             ofText(
                 "LastZxid",
-                "The last transaction",
+                "Last applied zxid",
                 () -> "0x" + Long.toHexString(rooms.ensemble().tree().lastZxid())))
         .with(
             new BeanOperation(
                 "approximateDataSize",
                 "long",
-                "Bytes of paths and data",
+                "Total size of all paths and data in bytes",
                 rooms::approximateDataBytes))
         .with(
             new BeanOperation(
                 "countEphemerals",
                 "int",
-                "Ephemeral znodes",
+                "Number of ephemeral znodes",
                 () -> rooms.ensemble().tree().ephemerals().count()));
   }
 }

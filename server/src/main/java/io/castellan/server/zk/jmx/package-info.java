@@ -1,20 +1,20 @@
 /**
- * What a ZooKeeper server shows to JMX clients, under the names and attributes of stock, which
- * dashboards and the agents of monitoring systems read.
+ * The ZooKeeper server's MBeans. They use Apache ZooKeeper's object names and attributes, which
+ * dashboards and monitoring agents depend on.
  *
- * <p>JMX itself is not free: the platform's MBean server takes some 200 ms of a processor and 6 MB
- * of memory, and most servers are never asked. So it is never made here. {@link
- * io.castellan.server.zk.jmx.JmxBeans} looks a few times a second whether somebody else has made it
- * (the agent that {@code com.sun.management.jmxremote} starts, a client that attaches to the
- * process, a Java agent), which takes less than a microsecond, and registers the beans then.
+ * <p>Creating the platform MBean server costs startup time and memory, and most servers are never
+ * queried over JMX, so this package never creates it. {@link io.castellan.server.zk.jmx.JmxBeans}
+ * checks cheaply a few times per second whether something else has created it (the {@code
+ * com.sun.management.jmxremote} agent, an attaching client or a Java agent), and then registers the
+ * MBeans.
  *
- * <p>What looks wrong and is right: attributes that stock lets a client set are read-only here.
- * They are configuration, which belongs to the file. Those about parts that only stock has are
- * missing ({@code CommitProcMaxReadBatchSize} and its like), as are the beans of log4j.
+ * <p>Attributes that are writable in Apache ZooKeeper are deliberately read-only, because they are
+ * configuration and belong in zoo.cfg. Attributes of components that Castellan does not have, such
+ * as {@code CommitProcMaxReadBatchSize}, are omitted, as are the log4j MBeans.
  *
- * <p>Rejected: a builder of MBean servers ({@code javax.management.builder.initial}), which would
- * hear of the platform's at once, and which the thread that serves an attaching client cannot load,
- * so that nobody could attach any more.
+ * <p>Rejected alternative: an MBeanServerBuilder ({@code javax.management.builder.initial}) would
+ * be notified as soon as the platform server is created, but the JVM's attach thread cannot load
+ * its class, so clients could no longer attach.
  */
 @NullMarked
 package io.castellan.server.zk.jmx;

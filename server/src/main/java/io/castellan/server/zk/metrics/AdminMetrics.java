@@ -7,8 +7,8 @@ import io.castellan.server.metrics.SharedCounter;
 import io.castellan.server.metrics.Summary;
 
 /**
- * What the admin server counts. For any thread, except for restorations, which the admin lane
- * counts.
+ * The AdminServer's metrics. The counters are thread-safe; the restore time is updated only on the
+ * admin lane.
  */
 public final class AdminMetrics {
   private final SharedCounter snapshotFailures;
@@ -27,32 +27,32 @@ public final class AdminMetrics {
     restoreMs = registry.summary("restore_time", BASIC);
   }
 
-  /** A connection speaks plain HTTP where it might speak TLS. */
+  /** Counts a plaintext HTTP connection on a port that also offers TLS. */
   public void onInsecure() {
     insecure.increment();
   }
 
-  /** A snapshot that was asked for could not be had. */
+  /** Counts a failed snapshot command. */
   public void onSnapshotFailed() {
     snapshotFailures.increment();
   }
 
-  /** A snapshot was asked for too soon after another. */
+  /** Counts a snapshot command rejected by the rate limit. */
   public void onSnapshotLimited() {
     snapshotsLimited.increment();
   }
 
-  /** A snapshot could not be restored. */
+  /** Counts a failed restore command. */
   public void onRestoreFailed() {
     restoreFailures.increment();
   }
 
-  /** A restoration was asked for too soon after another. */
+  /** Counts a restore command rejected by the rate limit. */
   public void onRestoreLimited() {
     restoresLimited.increment();
   }
 
-  /** The tree was replaced by a snapshot. On the admin lane. */
+  /** Records the duration of a successful restore. Call on the admin lane. */
   public void onRestored(long tookMs) {
     restoreMs.add(tookMs);
   }

@@ -5,7 +5,7 @@ import io.castellan.server.metrics.SharedCounter;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What the event loops of client connections count. For any thread. */
+/** The metrics that the event loops of client connections update. Thread-safe. */
 public final class ConnectionMetrics {
   private final SharedCounter bytesReceived;
   private final SharedCounter bytesAnswered;
@@ -37,17 +37,12 @@ public final class ConnectionMetrics {
     registry.gauge("max_client_response_size", responseSizes::max);
   }
 
-  /** What one read of a socket brought, with the lengths before the frames. */
+  /** Counts the bytes of one socket read, including length prefixes. */
   public void onReceived(long bytes) {
     bytesReceived.add(bytes);
   }
 
-  /**
-   * Answers and events go out together.
-   *
-   * @param answers how many bytes of answers, with the lengths before them
-   * @param events how many bytes of events
-   */
+  /** Counts the bytes of one outgoing buffer, including length prefixes. */
   public void onSent(long answers, long events) {
     if (answers > 0) {
       bytesAnswered.add(answers);
@@ -57,22 +52,22 @@ public final class ConnectionMetrics {
     }
   }
 
-  /** A connection was closed because there were too many. */
+  /** Counts a connection rejected by a connection limit. */
   public void onRejected() {
     rejected.increment();
   }
 
-  /** A connection was closed because it never asked for a session. */
+  /** Counts a connection that was closed because it sent no connect request in time. */
   public void onSessionless() {
     sessionless.increment();
   }
 
-  /** A handshake begins; returns how many are under way with it. */
+  /** Counts the start of a TLS handshake and returns the number in progress, including this one. */
   public int onHandshake() {
     return handshakes.incrementAndGet();
   }
 
-  /** A handshake has ended, well or not. */
+  /** Records that a TLS handshake has succeeded or failed. */
   public void onHandshakeOver(boolean secured) {
     handshakes.decrementAndGet();
     if (!secured) {
@@ -80,43 +75,42 @@ public final class ConnectionMetrics {
     }
   }
 
-  /** A connection was closed because too many handshakes were under way with its own. */
+  /** Counts a connection rejected because too many TLS handshakes were in progress. */
   public void onHandshakeRefused() {
     handshakes.decrementAndGet();
     handshakesRefused.increment();
   }
 
   /**
-   * A connection speaks plain text though there is TLS to be had: somebody who is still to move.
+   * Counts a plaintext connection to a server that offers TLS, which indicates a client that has
+   * not migrated yet.
    *
-   * @param fromHere whether it comes from this machine
+   * @param fromHere whether the client connected from a loopback address
    */
   public void onPlain(boolean fromHere) {
     (fromHere ? plainFromHere : plainFromElsewhere).incrementAndGet();
   }
 
-  /** How many connections from this machine did without TLS. */
+  /** Returns the number of plaintext connections from the local host. */
   public long plainFromHere() {
     return plainFromHere.get();
   }
 
-  /** How many connections from other machines did. */
+  /** Returns the number of plaintext connections from remote hosts. */
   public long plainFromElsewhere() {
     return plainFromElsewhere.get();
   }
 
-  /** Forget them. */
   public void resetPlain() {
     plainFromHere.set(0);
     plainFromElsewhere.set(0);
   }
 
-  /** A connection was closed because of the requests that it sends. */
+  /** Counts a connection that was closed for exceeding the limit on large requests. */
   public void onLargeRejected() {
     largeRejected.increment();
   }
 
-  /** How long answers were. */
   public ResponseSizes responseSizes() {
     return responseSizes;
   }

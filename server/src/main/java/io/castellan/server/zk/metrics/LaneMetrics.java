@@ -9,9 +9,9 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 import io.castellan.zk.protocol.EventType;
 
-/** What the ensemble lane counts. Owned by the ensemble lane. */
+/** The request, session and watch metrics that the ensemble lane updates. Owned by that lane. */
 public final class LaneMetrics {
-  /** What a stat takes, which every read of a node is counted with. */
+  /** Serialized size of a Stat, which is added to every znode read. */
   private static final int STAT_BYTES = 68;
 
   private final Counter requestsTaken;
@@ -43,7 +43,7 @@ public final class LaneMetrics {
     sessionsExpired = registry.counter("stale_sessions_expired");
     connectRequests = registry.counter("connection_request_count");
     connectionsLost = registry.counter("connection_drop_count");
-    // A gauge in stock, which knows it as one of the server's statistics.
+    // Apache ZooKeeper exposes this server statistic as a gauge.
     authFailures = registry.unlistedCounter();
     registry.gauge("auth_failed_count", authFailures::value);
     queueSize = registry.summary("prep_processor_queue_size", BASIC);
@@ -68,9 +68,9 @@ public final class LaneMetrics {
   }
 
   /**
-   * A request of a client was taken from the lane's queue.
+   * Records that the lane has dequeued a client request.
    *
-   * @param queuedNanos how long it had stood there
+   * @param queuedNanos the time that the request spent in the queue
    */
   public void onTaken(long queuedNanos) {
     requestsTaken.increment();
@@ -78,107 +78,99 @@ public final class LaneMetrics {
   }
 
   /**
-   * The lane has run everything that had queued.
+   * Records that the lane has drained its queue.
    *
-   * @param tookNanos how long that took
-   * @param queued how many tasks stand in the queue by now
+   * @param tookNanos the duration of the drain
+   * @param queued the number of tasks queued since
    */
   public void onDrained(long tookNanos, int queued) {
     prepMs.addMillis(tookNanos);
     queueSize.add(queued);
   }
 
-  /** A connection wants a session, a new one or one that it had. */
+  /** Counts a connect request for a new or existing session. */
   public void onConnectRequest() {
     connectRequests.increment();
   }
 
-  /** A client is gone without a goodbye. */
+  /** Counts a client that disconnected without closing its session. */
   public void onConnectionLost() {
     connectionsLost.increment();
   }
 
-  /** Credentials proved nothing. */
+  /** Counts a failed authentication. */
   public void onAuthFailed() {
     authFailures.increment();
   }
 
-  /** How often credentials proved nothing, since the last reset. */
+  /** Returns the number of failed authentications since the last reset. */
   public long authFailedCount() {
     return authFailures.value();
   }
 
-  /** Count those from nothing again. */
   public void resetAuthFailed() {
     authFailures.reset();
   }
 
-  /** Sessions have expired. */
+  /** Counts expired sessions. */
   public void onSessionsExpired(int count) {
     sessionsExpired.add(count);
   }
 
   /**
-   * The end of a session is planned, and that of its nodes.
-   *
-   * @param tookNanos how long planning took
+   * Records the time taken to prepare a closeSession transaction, including the deletion of its
+   * ephemerals.
    */
   public void onCloseSessionPlanned(long tookNanos) {
     closeSessionPrepMs.addMillis(tookNanos);
   }
 
-  /** A transaction is planned that makes so many changes to the tree. */
+  /** Counts the outstanding changes that a newly prepared transaction adds. */
   public void onPlanned(int changes) {
     changesPlanned.add(changes);
   }
 
   /**
-   * A transaction is applied.
+   * Records that a transaction was applied.
    *
-   * @param changes how many changes to the tree it makes
-   * @param sincePlannedMs how long ago it was planned, by the wall clock
+   * @param changes the number of outstanding changes that it removes
+   * @param sincePlannedMs the wall-clock time since it was prepared
    */
   public void onApplied(int changes, long sincePlannedMs) {
     changesApplied.add(changes);
     propagationMs.add(Math.max(0, sincePlannedMs));
   }
 
-  /** A read was answered. */
+  /** Records the latency of a read request. */
   public void onRead(long latencyMs) {
     readMs.add(latencyMs);
   }
 
-  /** A write was answered. */
+  /** Records the latency of a write request. */
   public void onWritten(long latencyMs) {
     updateMs.add(latencyMs);
   }
 
   /**
-   * A node was read, its data or its stat or the names of its children (whose lengths are not
-   * counted: there may be many).
-   *
-   * @param dataBytes of data
+   * Adds a read of a znode's data, stat or children to its namespace's byte count. Child names are
+   * not counted, because there may be many.
    */
   public void onNodeRead(String path, int dataBytes) {
     readBytes.add(path, path.length() + dataBytes + STAT_BYTES);
   }
 
-  /**
-   * A node was changed.
-   *
-   * @param dataBytes of data that were written
-   */
+  /** Adds a znode write to its namespace's byte count. */
   public void onNodeWritten(String path, int dataBytes) {
     writtenBytes.add(path, path.length() + dataBytes);
   }
 
-  /** A write went beyond the hard limit of a quota. */
+  /** Counts a write that exceeded a hard quota. */
   public void onQuotaExceeded(String path) {
     int slash = path.indexOf('/', 1);
     quotaErrors.increment(path.substring(1, slash < 0 ? path.length() : slash));
   }
 
-  /** So many watchers were told of an event. */
+  /** Records the number of watches that an event triggered. */
   public void onWatchersTold(EventType type, int count) {
     switch (type) {
       case NODE_CREATED -> toldOfCreated.add(count);

@@ -7,7 +7,10 @@ import io.castellan.server.metrics.Counter;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 
-/** What the transaction log's lane counts. Owned by the txnlog lane. */
+/**
+ * The transaction log metrics, which correspond to Apache ZooKeeper's sync processor. Owned by the
+ * txnlog lane.
+ */
 public final class LogMetrics {
   private final Counter txnsTaken;
   private final Counter slowForces;
@@ -36,13 +39,12 @@ public final class LogMetrics {
   }
 
   /**
-   * Transactions were appended to the log.
+   * Records a batch of transactions appended to the log. All times are on the monotonic clock.
    *
-   * @param count how many
-   * @param handedNanos when the ensemble lane handed them over, on the monotonic clock
-   * @param takenNanos when this lane took them
-   * @param nowNanos when the last one was appended
-   * @param queued how many tasks stand in the lane's queue by now
+   * @param handedNanos when the ensemble lane enqueued the batch
+   * @param takenNanos when the txnlog lane dequeued it
+   * @param nowNanos when the last transaction was appended
+   * @param queued the current length of the lane's queue
    */
   public void onAppended(int count, long handedNanos, long takenNanos, long nowNanos, int queued) {
     txnsTaken.add(count);
@@ -56,7 +58,7 @@ public final class LogMetrics {
     unforcedCount += count;
   }
 
-  /** Everything that was appended is on stable storage. */
+  /** Records that all appended transactions have been flushed to disk. */
   public void onFlushed(long nowNanos) {
     batchSize.add(unforcedCount);
     flushMs.addMillis(nowNanos - firstTakenNanos, unforcedCount);
@@ -65,7 +67,7 @@ public final class LogMetrics {
   }
 
   /**
-   * A file of the log was forced.
+   * Records an fsync of a log file.
    *
    * @param slow whether it took longer than {@code zookeeper.fsync.warningthresholdms}
    */
@@ -77,17 +79,17 @@ public final class LogMetrics {
     }
   }
 
-  /** How many forces took longer than they should, since the last reset. For any thread. */
+  /** Returns the number of slow fsyncs since the last reset. May be called from any thread. */
   public long slowForceCount() {
     return slowForces.value();
   }
 
-  /** Count those from nothing again. For any thread. */
+  /** Resets the count of slow fsyncs. May be called from any thread. */
   public void resetSlowForces() {
     slowForces.reset();
   }
 
-  /** How long the last force took, in milliseconds. For any thread. */
+  /** Returns the duration of the last fsync. May be called from any thread. */
   public long lastForceMs() {
     return lastForceMs;
   }

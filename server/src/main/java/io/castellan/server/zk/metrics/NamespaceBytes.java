@@ -5,17 +5,21 @@ import io.castellan.server.metrics.SummarySet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many bytes are read or written beneath each top-level node. Owned by the ensemble lane.
+ * Records the bytes read or written under each top-level znode (namespace). Owned by the ensemble
+ * lane.
  *
- * <p>It is asked for every read and write, so it finds the name of the top-level node within the
- * path, without taking it out: a hash table with open addressing, probed by a part of a string. The
- * table is half empty at most, because the set of names is bounded.
+ * <p>It runs on every read and write, so it avoids allocating a substring: an open-addressing hash
+ * table is probed with a region of the path. The number of namespaces is bounded, so the table
+ * never fills up.
  */
 public final class NamespaceBytes {
-  /** How many top-level nodes are told of, at most: their names are the clients' to choose. */
+  /** Limit on the number of namespaces with metrics, because clients choose the names. */
   public static final int MAX_NAMES = 1024;
 
-  /** Longer names get no metrics: each name is kept for good and repeated in every scrape. */
+  /**
+   * Longer names get no metrics, because each name is retained forever and repeated in every
+   * scrape.
+   */
   private static final int MAX_NAME_LENGTH = 255;
 
   private static final int SLOTS = 4 * MAX_NAMES;
@@ -29,7 +33,7 @@ public final class NamespaceBytes {
     this.set = set;
   }
 
-  /** So many bytes at this path; the root itself belongs to no top-level node. */
+  /** Adds bytes to the namespace of a path. The root belongs to no namespace. */
   void add(String path, long bytes) {
     int slash = path.indexOf('/', 1);
     int until = slash < 0 ? path.length() : slash;

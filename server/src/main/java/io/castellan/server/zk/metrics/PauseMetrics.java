@@ -3,16 +3,16 @@ package io.castellan.server.zk.metrics;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 
-/** How long the process stood still. Owned by the lane that measures it. */
+/** The JVM pause time metric. Owned by the pause monitor's lane. */
 public final class PauseMetrics {
   private final Summary pauseMs;
 
-  /** Registers the metric: only where pauses are measured. */
+  /** Registers the metric. Called only if the pause monitor is enabled. */
   public PauseMetrics(MetricRegistry registry) {
     pauseMs = registry.summary("jvm_pause_time_ms", Summary.Detail.ADVANCED);
   }
 
-  /** It stood still for so long, or hardly at all. */
+  /** Records the length of a pause, which is usually zero. */
   public void onPause(long ms) {
     pauseMs.add(ms);
   }

@@ -1,6 +1,9 @@
 package io.castellan.server.zk.metrics;
 
-/** How long the transactions are that a leader proposes, in bytes. Owned by the ensemble lane. */
+/**
+ * The last, minimum and maximum size in bytes of the leader's proposals. Owned by the ensemble
+ * lane.
+ */
 public final class ProposalSizes {
   private static final int NONE = -1;
 
@@ -8,29 +11,28 @@ public final class ProposalSizes {
   private int min = NONE;
   private int max = NONE;
 
-  /** One was proposed. */
+  /** Records the size of a proposal. */
   public void add(int bytes) {
     last = bytes;
     min = min == NONE ? bytes : Math.min(min, bytes);
     max = Math.max(max, bytes);
   }
 
-  /** The last one's length; -1 for none. */
+  /** Returns the size of the last proposal, or -1 if there has been none. */
   public int last() {
     return last;
   }
 
-  /** The shortest one's length; -1 for none. */
+  /** Returns the size of the smallest proposal, or -1 if there has been none. */
   public int min() {
     return min;
   }
 
-  /** The longest one's length; -1 for none. */
+  /** Returns the size of the largest proposal, or -1 if there has been none. */
   public int max() {
     return max;
   }
 
-  /** Start anew. */
   public void reset() {
     last = NONE;
     min = NONE;

@@ -6,7 +6,7 @@ import io.castellan.server.metrics.Counter;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 
-/** What a member of an ensemble counts of the others. Owned by the ensemble lane. */
+/** The election, sync and broadcast metrics of an ensemble member. Owned by the ensemble lane. */
 public final class QuorumMetrics {
   private final ProposalSizes proposalSizes = new ProposalSizes();
   private final Counter searches;
@@ -26,7 +26,7 @@ public final class QuorumMetrics {
   private final Summary observerSyncMs;
   private long lastElectionMs;
 
-  /** Registers the names, which a server alone does not have. */
+  /** Registers the metrics, which a standalone server does not have. */
   public QuorumMetrics(MetricRegistry registry) {
     searches = registry.counter("looking_count");
     electionMs = registry.summary("election_time", BASIC);
@@ -45,28 +45,29 @@ public final class QuorumMetrics {
     revalidations = registry.counter("revalidate_count");
   }
 
-  /** The server looks for a leader. */
+  /** Counts a transition to the LOOKING state. */
   public void onLooking() {
     searches.increment();
   }
 
-  /** A leader was elected. */
+  /** Records the duration of a completed leader election. */
   public void onElected(long tookMs) {
     electionMs.add(tookMs);
     lastElectionMs = tookMs;
   }
 
-  /** How long it took the last time. */
+  /** Returns the duration of the last leader election. */
   public long lastElectionMs() {
     return lastElectionMs;
   }
 
-  /** How long proposals are. */
   public ProposalSizes proposalSizes() {
     return proposalSizes;
   }
 
-  /** The server lets clients in, for so long after it had begun to look for a leader. */
+  /**
+   * Records how long the server was unavailable, from entering LOOKING to serving clients again.
+   */
   public void onServing(long tookMs, boolean leads) {
     unavailableMs.add(tookMs);
     if (leads) {
@@ -75,52 +76,52 @@ public final class QuorumMetrics {
   }
 
   /**
-   * A learner is sent what it lacks; or told to cut off what it has too much, which counts too.
+   * Counts a DIFF or TRUNC sync to a learner.
    *
-   * @param inFlight how many learners get their history so just now, with this one
+   * @param inFlight the number of such syncs in progress, including this one
    */
   public void onDiff(int inFlight) {
     diffs.increment();
     diffsInFlight.add(inFlight);
   }
 
-  /** A learner is sent the whole state, see {@link #onDiff}. */
+  /**
+   * Counts a SNAP sync to a learner.
+   *
+   * @param inFlight the number of such syncs in progress, including this one
+   */
   public void onSnapshot(int inFlight) {
     snapshots.increment();
     snapshotsInFlight.add(inFlight);
   }
 
-  /** This server has its leader's history, so long after it had reached it. */
+  /** Records how long this learner took to sync after connecting to the leader. */
   public void onSynced(long tookMs, boolean observes) {
     (observes ? observerSyncMs : followerSyncMs).add(tookMs);
   }
 
-  /**
-   * A transaction is proposed to the followers.
-   *
-   * @param bytes its length
-   */
+  /** Counts a proposal sent to the followers and records its size. */
   public void onProposed(int bytes) {
     proposals.increment();
     proposalSizes.add(bytes);
   }
 
-  /** The followers are told that one is committed. */
+  /** Counts a commit sent to the followers. */
   public void onCommitted() {
     commits.increment();
   }
 
-  /** The leader proposes a transaction. */
+  /** Counts a proposal received from the leader. */
   public void onProposalReceived() {
     proposalsReceived.increment();
   }
 
-  /** The leader says that one is committed. */
+  /** Counts a commit received from the leader. */
   public void onCommitReceived() {
     commitsReceived.increment();
   }
 
-  /** The leader tells whether a session is alive, or a learner asks. */
+  /** Counts a session revalidation, on the leader or on a learner. */
   public void onRevalidated() {
     revalidations.increment();
   }

@@ -3,8 +3,8 @@ package io.castellan.server.zk.metrics;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How long the answers to clients are, in bytes. For any thread: event loops tell of what they
- * flush together, at once.
+ * The last, minimum and maximum size in bytes of client responses. Thread-safe; event loops update
+ * it once per flush.
  */
 public final class ResponseSizes {
   private static final int NONE = -1;
@@ -13,7 +13,7 @@ public final class ResponseSizes {
   private final AtomicInteger min = new AtomicInteger(NONE);
   private final AtomicInteger max = new AtomicInteger(NONE);
 
-  /** Answers were sent, of which these were the last, the shortest and the longest. */
+  /** Records the last, smallest and largest response of one flush. */
   public void add(int lastBytes, int minBytes, int maxBytes) {
     last.setOpaque(lastBytes);
     int shortest = min.getOpaque();
@@ -25,22 +25,21 @@ public final class ResponseSizes {
     }
   }
 
-  /** The last answer's length; -1 for none. */
+  /** Returns the size of the last response, or -1 if there has been none. */
   public int last() {
     return last.getOpaque();
   }
 
-  /** The shortest answer's length; -1 for none. */
+  /** Returns the size of the smallest response, or -1 if there has been none. */
   public int min() {
     return min.getOpaque();
   }
 
-  /** The longest answer's length; -1 for none. */
+  /** Returns the size of the largest response, or -1 if there has been none. */
   public int max() {
     return max.getOpaque();
   }
 
-  /** Start anew. */
   public void reset() {
     last.set(NONE);
     min.set(NONE);

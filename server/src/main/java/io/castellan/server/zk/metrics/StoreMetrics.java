@@ -6,8 +6,8 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 
 /**
- * What is counted of snapshots and of the start. Owned by the thread that starts the server, and
- * from then on by the snapshot lane.
+ * The snapshot and startup recovery metrics. Owned by the thread that starts the server, and
+ * afterwards by the snapshot lane.
  */
 public final class StoreMetrics {
   private final Summary recoveryMs;
@@ -25,11 +25,11 @@ public final class StoreMetrics {
   }
 
   /**
-   * The tree was brought back from the disk.
+   * Records the recovery of the data tree at startup.
    *
-   * @param snapshotMs how long reading the snapshot took
-   * @param logMs how long replaying the log took
-   * @param txnCount how many transactions it held
+   * @param snapshotMs the time taken to load the snapshot
+   * @param logMs the time taken to replay the transaction log
+   * @param txnCount the number of transactions replayed
    */
   public void onRecovered(long snapshotMs, long logMs, long txnCount) {
     recoveryMs.add(snapshotMs + logMs);
@@ -40,7 +40,7 @@ public final class StoreMetrics {
     }
   }
 
-  /** A snapshot was written. */
+  /** Records the time taken to write a snapshot. */
   public void onSnapshotWritten(long tookMs) {
     snapshotMs.add(tookMs);
   }

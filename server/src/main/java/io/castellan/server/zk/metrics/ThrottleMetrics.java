@@ -7,7 +7,7 @@ import io.castellan.server.metrics.Counter;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.Summary;
 
-/** What is counted of clients that are kept waiting or turned away. Owned by the ensemble lane. */
+/** The metrics of the connection throttle and the request throttle. Owned by the ensemble lane. */
 public final class ThrottleMetrics {
   private final Summary tokensGone;
   private final Counter waits;
@@ -27,22 +27,22 @@ public final class ThrottleMetrics {
     overdue = registry.counter("throttled_ops");
   }
 
-  /** A connection asks for a session while so many tokens are gone. */
+  /** Records the connection throttle's token deficit at the time of a connect request. */
   public void onConnect(int tokens) {
     tokensGone.add(tokens);
   }
 
-  /** A request must wait for others. */
+  /** Counts a request that has to wait in the throttle's queue. */
   public void onWait() {
     waits.increment();
   }
 
-  /** A request that may have waited begins. */
+  /** Records how long a request waited in the throttle before it was dispatched. */
   public void onBegin(long waitedMs) {
     waitMs.add(waitedMs);
   }
 
-  /** The turn has come of a request that nobody waits for any more. */
+  /** Counts a request that was stale when it reached the head of the throttle's queue. */
   public void onStale(boolean dropped) {
     stale.increment();
     if (dropped) {
@@ -50,12 +50,12 @@ public final class ThrottleMetrics {
     }
   }
 
-  /** An answer was ready that nobody waits for any more. */
+  /** Counts a response that was produced after its connection had closed. */
   public void onStaleReply() {
     staleReplies.increment();
   }
 
-  /** A request has waited for so long that it is answered with an error. */
+  /** Counts a request that failed with THROTTLEDOP because it waited too long. */
   public void onOverdue() {
     overdue.increment();
   }

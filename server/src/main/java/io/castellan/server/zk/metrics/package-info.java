@@ -1,16 +1,18 @@
 /**
- * What a ZooKeeper server counts, under the names that stock has had since 3.6 ({@code mntr} puts
- * {@code zk_} before them): one class for each thread that counts.
+ * The ZooKeeper server's metrics, under the names that Apache ZooKeeper has used since 3.6 ({@code
+ * mntr} adds the prefix {@code zk_}). They are grouped into classes by the thread that updates
+ * them.
  *
- * <p>The words of stock's stages are kept where ours do the same work. <i>Prep processor</i> is the
- * ensemble lane, which checks a request and plans a transaction; its queue is that of the lane.
- * <i>Sync processor</i> is the txnlog lane. What is measured for each request in stock and cannot
- * differ within a batch here (the moment at which a batch was taken, planned, forced) is measured
- * once for the batch, and counted for each of its requests where the name says so.
+ * <p>Apache ZooKeeper's request processor names are kept where Castellan does the same work. The
+ * <i>prep processor</i> is the ensemble lane, which validates a request and prepares a transaction,
+ * and its queue is the lane's queue. The <i>sync processor</i> is the txnlog lane. Times that
+ * Apache ZooKeeper measures per request, but that are the same for a whole batch in Castellan
+ * (dequeue, preparation, fsync), are measured once per batch and, for per-request metrics, recorded
+ * once for each request in it.
  *
- * <p>What looks wrong and is right: many names of stock are missing. A number is told only if
- * something can make it move; those of ensembles, TLS, the commit processor, the response cache and
- * the optimised watch manager would stand at zero for ever on a server that has none of these.
+ * <p>Many Apache ZooKeeper metrics are deliberately missing. A metric is reported only if it can
+ * change, and those of components that the server does not have, such as the commit processor, the
+ * response cache and the optimized watch manager, would always be zero.
  */
 @NullMarked
 package io.castellan.server.zk.metrics;

@@ -4,7 +4,7 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.AddWatch;
 
-/** addWatch (106): leaves a persistent watch, on one node or on all beneath it too. */
+/** Handles addWatch (106), which adds a persistent or persistent recursive watch. */
 final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
   private static final int PERSISTENT = 0;
   private static final int PERSISTENT_RECURSIVE = 1;
@@ -25,7 +25,7 @@ final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
       case PERSISTENT -> client.watches().addPersistent(request.path(), client);
       case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);
       default -> {
-        // Not "bad arguments": stock has decoded no mode, and says so.
+        // Apache ZooKeeper fails to decode an unknown mode, so the error is not BADARGUMENTS.
         return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
       }
     }

@@ -2,9 +2,9 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.zk.session.Session;
 
-/** Hears of connections that hold a session. On the ensemble lane. */
+/** Notified on the ensemble lane when a session is attached to or detached from a connection. */
 public interface Attachments {
-  /** Nobody listens. */
+  /** A listener that does nothing. */
   Attachments UNHEARD =
       new Attachments() {
         @Override
@@ -14,9 +14,9 @@ public interface Attachments {
         public void onDetached(Client client, Session session) {}
       };
 
-  /** A connection has opened the session, or taken it up. */
+  /** Called when a connection has created or resumed a session. */
   void onAttached(Client client, Session session);
 
-  /** That connection is gone, or about to close. */
+  /** Called when a connection with a session has closed or is about to close. */
   void onDetached(Client client, Session session);
 }

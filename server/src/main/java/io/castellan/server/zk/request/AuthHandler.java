@@ -5,7 +5,7 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Auth;
 
 /**
- * auth (100): adds the identities that credentials prove to the connection. A failure ends the
+ * Handles auth (100), which adds authenticated ids to the connection. A failure closes the
  * connection.
  */
 final class AuthHandler implements ReadHandler<Auth.Request> {

@@ -4,12 +4,12 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.CheckWatches;
 
-/** checkWatches (17): whether this connection holds a watch. */
+/** Handles checkWatches (17), which tests whether the connection has a given watch. */
 final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
   @Override
   public CheckWatches.Request decode(JuteReader reader) {
     CheckWatches.Request request = CheckWatches.Request.read(reader);
-    WatchKind.ofRequest(request.type()); // an unknown kind is an undecodable request
+    WatchKind.ofRequest(request.type()); // an unknown watcher type is a decoding error
     return request;
   }
 

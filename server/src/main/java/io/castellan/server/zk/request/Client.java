@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ensemble lane's side of one connection: its session, its identities, its watches, and the
- * order of its requests. Owned by the ensemble lane.
+ * The ensemble lane's state for one client connection: its session, authenticated ids, watches, and
+ * the order of its requests. Owned by the ensemble lane.
  */
 public final class Client implements Watcher {
   private static final Logger log = LoggerFactory.getLogger(Client.class);
@@ -49,17 +49,17 @@ public final class Client implements Watcher {
   private final ConnectionStats stats;
   private final WatchedPaths watched = new WatchedPaths();
 
-  /** Writes on their way, and the reads behind them. Empty when nothing is on its way. */
+  /** In-flight writes and the reads queued behind them. Empty when nothing is in flight. */
   private final Deque<Waiting> inOrder = new ArrayDeque<>(4);
 
   private final Identities identities;
   private @Nullable Session session;
   private boolean gone;
 
-  /** One of its requests was passed over, so that none that came after it may be done. */
+  /** Set once a request has been dropped, after which no later request may be executed. */
   private boolean givenUp;
 
-  /** The last answer is on its way; the connection closes after it. */
+  /** Set once the final response has been queued. The connection closes after sending it. */
   private boolean ending;
 
   private boolean hasAskedAWord;
@@ -67,24 +67,26 @@ public final class Client implements Watcher {
   private long connectedMs;
 
   private sealed interface Waiting {
-    /** The session is being created. */
+    /** A createSession transaction that is in flight. */
     record ForSession() implements Waiting {}
 
-    /** A write is on its way. */
+    /** A write or sync that is in flight. */
     record ForWrite(ClientRequest request) implements Waiting {}
 
     /**
-     * Waits for the one before it: a read, or anything while there is no session yet.
+     * A request that waits for the entry before it: a read, or any request while the session is
+     * being created.
      *
-     * @param late whether the session was about to end when it came
+     * @param late whether the session was already closing when the request arrived
      */
     record ForItsTurn(ClientRequest request, boolean late) implements Waiting {}
   }
 
   /**
-   * @param port the connection
-   * @param peer the client's address and port, for the log
-   * @param ip the client's address
+   * Creates the state for a new connection.
+   *
+   * @param peer the client's address and port, for logs and admin commands
+   * @param ip the client's IP address
    */
   public Client(ClientPort port, String peer, String ip, Clients clients) {
     this.port = port;
@@ -95,16 +97,16 @@ public final class Client implements Watcher {
     this.stats = new ConnectionStats(ensemble.lane().clock().wallClockMs());
   }
 
-  /** The connection was accepted. */
+  /** Registers the newly accepted connection. */
   public void onConnected() {
     connectedMs = clients.nowMs();
     clients.add(this);
   }
 
   /**
-   * The connection speaks TLS.
+   * Marks the connection as secure and adds its x509 ids.
    *
-   * @param subject of the certificate that the client has shown; null when it has shown none
+   * @param subject the subject of the client's certificate, or null if it presented none
    */
   public void onSecured(@Nullable X500Principal subject) {
     secure = true;
@@ -115,16 +117,20 @@ public final class Client implements Watcher {
     List<Id> proved = certificates.identities(subject);
     identities.add(proved);
     for (Id id : proved) {
-      log.info("authenticated as {}:{} client={}", id.scheme(), id.id(), peer);
+      log.info(
+          "Authenticated client by certificate scheme={} id={} client={}",
+          id.scheme(),
+          id.id(),
+          peer);
     }
   }
 
-  /** Whether the connection speaks TLS. */
+  /** Returns whether the connection uses TLS. */
   public boolean isSecure() {
     return secure;
   }
 
-  /** The first frame of the connection: opens a session, or takes one up again. */
+  /** Handles the connect request, which creates a new session or resumes an existing one. */
   public void connect(Connect.Request request, Reply reply) {
     if (gone) {
       return;
@@ -136,15 +142,15 @@ public final class Client implements Watcher {
     new SessionDoor(this, clients).connect(request, reply);
   }
 
-  /** What the client asks for from now on waits for its session. */
+  /** Queues all further requests until the session is ready. */
   void awaitSession() {
     inOrder.add(new Waiting.ForSession());
   }
 
   /**
-   * The session is there, and what was asked meanwhile begins.
+   * Attaches the session and dispatches the requests that were queued in the meantime.
    *
-   * @param attach attaches it
+   * @param attach attaches the session to this connection
    */
   void onSessionReady(Runnable attach) {
     List<Waiting> behind = new ArrayList<>(inOrder);
@@ -159,7 +165,7 @@ public final class Client implements Watcher {
     }
   }
 
-  /** The connection holds this session. */
+  /** Binds the session to this connection. */
   void attach(Session mine) {
     session = mine;
     clients.attach(this, mine);
@@ -167,7 +173,10 @@ public final class Client implements Watcher {
     stats.onReplied("SESS", ensemble.tree().lastZxid(), clients.nowMs(), 0);
   }
 
-  /** A request of the client. */
+  /**
+   * Processes a decoded request: renews the session, enforces required authentication, and passes
+   * the request to the throttle.
+   */
   public void process(ClientRequest request) {
     stats.onReceived(request.xid());
     clients.stats().onReceived();
@@ -183,7 +192,8 @@ public final class Client implements Watcher {
     } else if (!identities.suffice()) {
       clients.outstanding().onAnswered(request.bytes());
       log.warn(
-          "connection closed, not authenticated required={} session=0x{} client={}",
+          "Closing connection because the client has not authenticated with a required scheme"
+              + " requiredSchemes={} session=0x{} client={}",
           clients.settings().requiredSchemes(),
           hexId(),
           peer);
@@ -193,13 +203,15 @@ public final class Client implements Watcher {
     }
   }
 
-  /** A request that is not begun at all. */
+  /** Discards a request without executing it or responding. */
   void abandon(ClientRequest request) {
     clients.outstanding().onAnswered(request.bytes());
     request.reply().skip();
   }
 
-  /** A step of a SASL exchange, which the connection has made. */
+  /**
+   * Applies the result of a SASL step that the event loop has evaluated, and sends the response.
+   */
   public void onSasl(int xid, SaslStep step, Reply reply) {
     stats.onReceived(xid);
     clients.stats().onReceived();
@@ -209,7 +221,8 @@ public final class Client implements Watcher {
     }
     identities.add(step.proved());
     for (Id id : step.proved()) {
-      log.info("authenticated as {}:{} client={}", id.scheme(), id.id(), peer);
+      log.info(
+          "Authenticated client with SASL scheme={} id={} client={}", id.scheme(), id.id(), peer);
     }
     clients.stats().onReplied(0);
     stats.onReplied("SASL", 0, clients.nowMs(), 0);
@@ -222,18 +235,18 @@ public final class Client implements Watcher {
     }
   }
 
-  /** Answer an error that no transaction stands behind, and take nothing more. */
+  /** Sends an error with zxid 0 and closes the connection. */
   private void end(int xid, KeeperError error, Reply reply) {
     ending = true;
     reply.sendAndClose(new Response(xid, 0, ResponseBody.error(error)));
   }
 
-  /** Begin a request. */
+  /** Starts executing a request that has passed the throttle. */
   void dispatch(ClientRequest request) {
     Session mine = session;
     if (request.op() == OpCode.AUTH) {
-      // At once, though its answer stands in line: writes behind it are planned now, not when the
-      // ones before it are applied, and they need the new identities.
+      // Authenticate immediately, although the response is sent in order. Later writes are prepared
+      // without waiting for earlier ones to be applied, and they need the new ids.
       ResponseBody result = answer(request);
       if (givenUp) {
         request.reply().skip();
@@ -254,7 +267,9 @@ public final class Client implements Watcher {
     }
   }
 
-  /** Answer what no leader is asked for, once all that came before it is answered. */
+  /**
+   * Executes a request that does not involve the leader, after all earlier requests have completed.
+   */
   private void takeTurn(ClientRequest request, Session mine) {
     if (!inOrder.isEmpty()) {
       inOrder.add(new Waiting.ForItsTurn(request, mine.isClosing()));
@@ -265,12 +280,15 @@ public final class Client implements Watcher {
     }
   }
 
-  /** What was asked before the session was told to end is answered, though it comes to it after. */
+  /**
+   * Executes a read. It fails with SESSIONEXPIRED only if the session was already closing when the
+   * read arrived.
+   */
   private void read(ClientRequest request, boolean late) {
     reply(request, late ? ResponseBody.error(KeeperError.SESSION_EXPIRED) : answer(request));
   }
 
-  /** Nobody else is asked. */
+  /** Responds to a request that {@link HomeRules} handles without involving the leader. */
   private void answerAtHome(ClientRequest request, Session mine) {
     reply(request, clients.homeRules().answer(request));
     if (request.op() == OpCode.CLOSE_SESSION) {
@@ -280,7 +298,7 @@ public final class Client implements Watcher {
 
   private void write(ClientRequest request, Session mine) {
     if (request.op() == OpCode.CLOSE_SESSION && mine.isClosing()) {
-      // It ends already, and the connection with it: a session is closed once.
+      // The session is already closing, which also closes this connection. Do not close it twice.
       finish(request);
       request.reply().skip();
       return;
@@ -293,13 +311,14 @@ public final class Client implements Watcher {
     if (mine.isLocal() && HomeRules.wantsEphemeral(request)) {
       ensemble.upgrade(mine);
     }
-    List<Id> asking = identities.all(); // now: it may have proved more by the time of the answer
+    // captured now: the client may add ids before the commit
+    List<Id> asking = identities.all();
     WriteRequest write =
         new WriteRequest(mine.id(), request.xid(), request.op(), request.body(), asking);
     ensemble.propose(write, new Change(request, asking));
   }
 
-  /** A write that somebody has to commit. */
+  /** The callback for a proposed write. */
   private final class Change implements Completion {
     private final ClientRequest request;
     private final List<Id> asking;
@@ -320,7 +339,7 @@ public final class Client implements Watcher {
     }
   }
 
-  /** The leader is asked, as for a write, and nothing is changed by it. */
+  /** Sends a sync to the leader. It is ordered like a write but changes nothing. */
   private void sync(ClientRequest request, Session mine) {
     inOrder.add(new Waiting.ForWrite(request));
     ensemble.sync(
@@ -334,11 +353,11 @@ public final class Client implements Watcher {
         () -> finish(request));
   }
 
-  /** A write, or a sync, is done. */
+  /** Removes a completed write or sync from the head of the pending queue. */
   private void pass(ClientRequest request) {
     Waiting first = inOrder.remove();
     if (!(first instanceof Waiting.ForWrite write) || write.request.xid() != request.xid()) {
-      throw new IllegalStateException("reply: out of order client=" + peer);
+      throw new IllegalStateException("A write completed out of order client=" + peer);
     }
   }
 
@@ -354,10 +373,11 @@ public final class Client implements Watcher {
       QuotaErrors.count(request.body(), planned, clients.metrics());
       body = responseOf(request, planned);
     } catch (RuntimeException e) {
-      // The write is committed, so an error response would be false. A lost connection tells the
-      // client that the outcome is unknown.
+      // The write is committed, so an error response would be wrong. Closing the connection signals
+      // to the client that the outcome is unknown.
       log.error(
-          "Failed to build the response to a committed write; closing the connection op={} zxid=0x{} session=0x{} client={}",
+          "Failed to build the response to a committed write; closing the connection op={}"
+              + " zxid=0x{} session=0x{} client={}",
           request.op(),
           Long.toHexString(planned.zxid()),
           hexId(),
@@ -378,7 +398,9 @@ public final class Client implements Watcher {
     return answer(request, planned);
   }
 
-  /** Whether the leader knows the session's client at another server. */
+  /**
+   * Returns whether the leader rejected the transaction because another server owns the session.
+   */
   private static boolean hasMoved(Txn txn) {
     return txn instanceof ErrorTxn error
         ? error.err() == KeeperError.SESSION_MOVED.code()
@@ -387,12 +409,15 @@ public final class Client implements Watcher {
   }
 
   /**
-   * The connection ends without an answer, as in stock (ZOOKEEPER-710): if the client is here after
-   * all it comes again, and with that the session is here. It may have knocked at a server that
-   * hung, and given it up, and that has gone on and taken the session up.
+   * Closes the connection without a response, as Apache ZooKeeper does (ZOOKEEPER-710). If the
+   * client is in fact still connected here, it reconnects and moves the session back. That happens
+   * when a hung server that the client had given up on later processes its old connect request.
    */
   private void leave(ClientRequest request) {
-    log.info("connection closed, the session has moved session=0x{} client={}", hexId(), peer);
+    log.info(
+        "Closing connection because its session has moved to another server session=0x{} client={}",
+        hexId(),
+        peer);
     closeWithoutResponse(request);
   }
 
@@ -402,7 +427,7 @@ public final class Client implements Watcher {
     finish(request);
   }
 
-  /** The reads behind what was just answered. */
+  /** Executes the reads that were queued behind the write that just completed. */
   private void readOn() {
     Session mine = session;
     while (mine != null && inOrder.peek() instanceof Waiting.ForItsTurn next) {
@@ -423,14 +448,15 @@ public final class Client implements Watcher {
     }
   }
 
-  @SuppressWarnings("unchecked") // the body was decoded by this very handler
+  @SuppressWarnings("unchecked") // the same handler decoded the body
   private ResponseBody answer(ClientRequest request) {
     try {
       return ((ReadHandler<Object>) request.handler()).answer(request.body(), this);
     } catch (RuntimeException e) {
       // A read does not change the tree, so the failure affects only this request.
       log.error(
-          "Failed to process a request; the client gets a marshalling error op={} session=0x{} client={}",
+          "Failed to process a request; the client gets a marshalling error op={} session=0x{}"
+              + " client={}",
           request.op(),
           hexId(),
           peer,
@@ -439,7 +465,7 @@ public final class Client implements Watcher {
     }
   }
 
-  @SuppressWarnings("unchecked") // the body was decoded by this very handler
+  @SuppressWarnings("unchecked") // the same handler decoded the body
   private static ResponseBody answer(ClientRequest request, PlannedTxn planned) {
     return ((WriteHandler<Object>) request.handler()).answer(request.body(), planned);
   }
@@ -469,7 +495,7 @@ public final class Client implements Watcher {
     } else {
       request.reply().send(response);
     }
-    finish(request); // last, for it may begin the next one
+    finish(request); // must be last: it may dispatch the next request
   }
 
   private void finish(ClientRequest request) {
@@ -491,7 +517,7 @@ public final class Client implements Watcher {
     return watched;
   }
 
-  /** The client has closed the connection, or it broke. */
+  /** Handles a connection that the client closed or that failed. */
   public void onLost() {
     if (!gone && !ending) {
       clients.metrics().onConnectionLost();
@@ -499,7 +525,10 @@ public final class Client implements Watcher {
     onGone();
   }
 
-  /** The connection is closed. The session lives on until it expires. */
+  /**
+   * Releases the watches and queued reads of a closed connection. The session stays alive until it
+   * expires.
+   */
   public void onGone() {
     if (!gone) {
       gone = true;
@@ -512,11 +541,11 @@ public final class Client implements Watcher {
         }
       }
       inOrder.removeIf(Waiting.ForItsTurn.class::isInstance);
-      reads.forEach(read -> finish(read.request)); // which may let held requests go on
+      reads.forEach(read -> finish(read.request)); // may release throttled requests
     }
   }
 
-  /** The session has ended. */
+  /** Closes the connection after its session has been closed or has expired. */
   void onSessionClosed() {
     onGone();
     if (!ending) {
@@ -524,24 +553,27 @@ public final class Client implements Watcher {
     }
   }
 
-  /** Close the connection. */
+  /** Closes the connection. */
   public void drop() {
     onGone();
     port.close();
   }
 
-  /** Close the connection, and begin nothing any more that it has asked for. */
+  /** Closes the connection and drops all of its requests that have not started. */
   void giveUp() {
     givenUp = true;
     drop();
   }
 
-  /** Whether nothing that it has asked for is begun any more. */
+  /** Returns whether the connection's remaining requests must be dropped. */
   boolean isGivenUp() {
     return givenUp;
   }
 
-  /** Adds the identities that credentials prove; returns false if authentication fails. */
+  /**
+   * Authenticates the credentials and adds the resulting ids. Returns false if authentication
+   * fails.
+   */
   boolean authenticate(String scheme, byte @Nullable [] credentials) {
     switch (identities.authenticate(scheme, credentials)) {
       case AUTHENTICATED -> {
@@ -549,14 +581,16 @@ public final class Client implements Watcher {
       }
       case FAILED ->
           log.warn(
-              "connection closed, authentication failed scheme={} (offered: {}) session=0x{} client={}",
+              "Closing connection because authentication failed scheme={} enabledSchemes={}"
+                  + " session=0x{} client={}",
               NullString.printable(scheme),
               clients.settings().acls().schemes(),
               hexId(),
               peer);
       case WRONG_ENSEMBLE -> {
         log.warn(
-            "Closed a connection that was meant for another ensemble; check the client's connect string and ensembleAuthName session=0x{} client={}",
+            "Closed a connection that was meant for another ensemble; check the client's connect"
+                + " string and ensembleAuthName session=0x{} client={}",
             hexId(),
             peer);
         // Without a response the client tries its next server; AuthFailed would be fatal for it.
@@ -564,7 +598,8 @@ public final class Client implements Watcher {
       }
       case LIMIT_EXCEEDED ->
           log.warn(
-              "Closed a connection with too many or too long identities; raise -D{} or -D{} if the client needs them maxIdentities={} maxBytes={} session=0x{} client={}",
+              "Closed a connection with too many or too long identities; raise -D{} or -D{} if the"
+                  + " client needs them maxIdentities={} maxBytes={} session=0x{} client={}",
               ZooRequestLimits.IDENTITIES,
               ZooRequestLimits.IDENTITY_BYTES,
               limits().maxIdentities(),
@@ -580,7 +615,7 @@ public final class Client implements Watcher {
     return clients.settings().limits();
   }
 
-  /** A node was read, for what is counted for each top-level node. */
+  /** Adds a znode read to the per-namespace metrics. */
   void countRead(String path, int dataBytes) {
     clients.metrics().onNodeRead(path, dataBytes);
   }
@@ -609,47 +644,46 @@ public final class Client implements Watcher {
     return clients.aclCache().allows(node.acl(), wanted, identities.all());
   }
 
-  /** Whether the connection is closed. */
   boolean isGone() {
     return gone;
   }
 
-  /** The session, once there is one. */
+  /** Returns the session, or null if none is attached yet. */
   public @Nullable Session session() {
     return session;
   }
 
-  /** The client's address and port. */
+  /** Returns the client's address and port. */
   public String peer() {
     return peer;
   }
 
-  /** What the connection has done. */
   public ConnectionStats stats() {
     return stats;
   }
 
-  /** The connection has asked a four-letter word instead of opening a session. */
+  /** Records that the connection sent a four-letter word instead of a connect request. */
   public void onFourLetterWord() {
     hasAskedAWord = true;
     stats.onReceived(0);
     clients.stats().onReceived();
-    clients.stats().onPushed(); // its text, though the connection does not count it
+    clients.stats().onPushed(); // the output counts only in the server's statistics
   }
 
-  /** Whether the connection has asked a four-letter word. */
   public boolean hasAskedAWord() {
     return hasAskedAWord;
   }
 
-  /** When the connection will be closed unless something comes, on the monotonic clock. */
+  /**
+   * Returns the monotonic time at which the connection times out unless the client sends something.
+   */
   public long deadlineMs() {
     return session == null
         ? connectedMs + clients.settings().sessionlessTimeoutMs()
         : session.deadlineMs();
   }
 
-  /** How many requests are not answered yet. */
+  /** Returns the number of requests awaiting a response. */
   public int outstanding() {
     return inOrder.size();
   }

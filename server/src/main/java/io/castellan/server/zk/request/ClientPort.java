@@ -1,10 +1,10 @@
 package io.castellan.server.zk.request;
 
-/** The connection of a client, as the ensemble lane sees it. Every method may be called there. */
+/** A client connection as seen from the ensemble lane. All methods may be called on that lane. */
 public interface ClientPort {
-  /** Send an event, after every reply that was completed before. */
+  /** Sends a watch event after all responses that have already completed. */
   void push(Outgoing event);
 
-  /** Close the connection now; what was not sent is not sent. */
+  /** Closes the connection without waiting for unsent responses. */
   void close();
 }

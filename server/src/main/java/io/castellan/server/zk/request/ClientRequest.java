@@ -4,15 +4,14 @@ import io.castellan.server.net.Reply;
 import io.castellan.zk.protocol.OpCode;
 
 /**
- * A request that was read from a connection and not answered yet.
+ * A decoded client request that is awaiting its response.
  *
- * @param xid the client's number for it
- * @param op the operation
- * @param handler answers the operation
- * @param body the operation's request record, as the handler decoded it
- * @param reply takes the answer
- * @param bytes how long the frame was
- * @param arrivedNanos when it was read, on the monotonic clock
+ * @param xid the client's request id
+ * @param handler the handler for the operation
+ * @param body the request record that the handler decoded
+ * @param reply the slot for the response
+ * @param bytes the size of the frame
+ * @param arrivedNanos when the request was read, on the monotonic clock
  */
 public record ClientRequest(
     int xid,

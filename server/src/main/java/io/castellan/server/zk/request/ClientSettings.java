@@ -7,17 +7,17 @@ import io.castellan.server.zk.auth.AclRules;
 import java.util.List;
 
 /**
- * What clients get and may do.
+ * The server's session, authentication and throttling configuration for clients.
  *
- * @param minTimeoutMs the shortest session timeout
- * @param maxTimeoutMs the longest session timeout
- * @param sessionlessTimeoutMs how long a connection may stay without a first frame
- * @param acls who may do what, and what proves who one is
- * @param requiredSchemes of one of these a client must have proved an identity before it may ask
- *     for anything; empty when it need not
- * @param throttle how crowds of them are kept at bay
- * @param localSessions whether their sessions stay with this server
- * @param limits bounds on the work of one request
+ * @param minTimeoutMs the minimum session timeout
+ * @param maxTimeoutMs the maximum session timeout
+ * @param sessionlessTimeoutMs how long a connection may stay open without sending its first frame
+ * @param acls the ACL checker and authentication schemes
+ * @param requiredSchemes a client must authenticate with one of these schemes before any other
+ *     request; empty if authentication is optional
+ * @param throttle the connection and request throttling configuration
+ * @param localSessions whether new sessions are local to this server
+ * @param limits the limits on the work that one request may cause
  */
 public record ClientSettings(
     int minTimeoutMs,

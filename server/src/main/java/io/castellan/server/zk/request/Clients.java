@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** All clients of this server, and what they share. Owned by the ensemble lane. */
+/**
+ * Tracks all client connections of the server and holds the state that they share. Owned by the
+ * ensemble lane.
+ */
 public final class Clients {
   private final Ensemble ensemble;
   private final ClientSettings settings;
@@ -39,7 +42,9 @@ public final class Clients {
   private boolean clockIsOld = true;
 
   /**
-   * @param sessionIds numbers for new sessions
+   * Creates an empty registry.
+   *
+   * @param sessionIds generates the ids of new sessions
    */
   public Clients(Ensemble ensemble, ClientSettings settings, SessionIds sessionIds) {
     this.ensemble = ensemble;
@@ -68,7 +73,7 @@ public final class Clients {
     clockIsOld = true;
   }
 
-  /** The clock, read once for everything that runs in one drain. */
+  /** Returns the monotonic time, which is read once per drain of the lane's queue. */
   long nowNanos() {
     if (clockIsOld) {
       nowNanos = ensemble.lane().clock().nanoTime();
@@ -81,7 +86,9 @@ public final class Clients {
     return nowNanos() / 1_000_000;
   }
 
-  /** A session has ended: its connection goes, unless it is about to be closed after an answer. */
+  /**
+   * Closes the connection of a closed session, unless it is already closing after a final response.
+   */
   public void onSessionClosed(long sessionId) {
     Client client = bySession.remove(sessionId);
     if (client != null) {
@@ -89,12 +96,12 @@ public final class Clients {
     }
   }
 
-  /** Have every change written down from now on. Before the first client comes. */
+  /** Enables audit logging of writes. Must be called before the first client connects. */
   public void audit(AuditLog log) {
     audit = log;
   }
 
-  /** Where changes are written down; null where they are not. */
+  /** Returns the audit log, or null if auditing is disabled. */
   @Nullable AuditLog audit() {
     return audit;
   }
@@ -107,7 +114,7 @@ public final class Clients {
     return ensemble.throttleMetrics();
   }
 
-  /** What new sessions must pass. */
+  /** Returns the throttle for connect requests. */
   public ConnectionThrottle connectionThrottle() {
     return connectionThrottle;
   }
@@ -124,7 +131,10 @@ public final class Clients {
     return settings;
   }
 
-  /** One that no session has, not even one from before a restart with the wall clock set back. */
+  /**
+   * Returns an unused session id. A recovered session may already have the next id if the wall
+   * clock was set back before a restart.
+   */
   long nextSessionId() {
     long id = sessionIds.next();
     while (ensemble.sessions().find(id) != null) {
@@ -133,7 +143,7 @@ public final class Clients {
     return id;
   }
 
-  /** Whether new sessions are known to this server alone. */
+  /** Returns whether new sessions are local to this server. */
   boolean opensLocalSessions() {
     return ensemble.isReadOnly() || settings.localSessions() != LocalSessions.OFF;
   }
@@ -146,17 +156,17 @@ public final class Clients {
     return homeRules;
   }
 
-  /** What is not answered yet. */
+  /** Returns the count and size of the requests awaiting a response. */
   public Outstanding outstanding() {
     return outstanding;
   }
 
-  /** What was done for all of them. */
+  /** Returns the server-wide request statistics. */
   public ServerStats stats() {
     return stats;
   }
 
-  /** All clients that have sent their first frame. */
+  /** Returns all connected clients. */
   public Collection<Client> all() {
     return Collections.unmodifiableSet(all);
   }
@@ -170,7 +180,9 @@ public final class Clients {
     attachments.onAttached(client, session);
   }
 
-  /** Tells of every connection that holds a session, of those that do now too. */
+  /**
+   * Sets the listener and immediately notifies it of every connection that already has a session.
+   */
   public void follow(Attachments listener) {
     attachments = listener;
     bySession.values().forEach(client -> tell(client, listener));
@@ -192,12 +204,12 @@ public final class Clients {
     }
   }
 
-  /** Close every connection, and begin nothing any more that was asked for. */
+  /** Closes every connection and drops all requests that have not started. */
   public void dropAll() {
     List.copyOf(all).forEach(Client::giveUp);
   }
 
-  /** The client that holds a session, or null. */
+  /** Returns the client that holds the session, or null. */
   public @Nullable Client ofSession(long sessionId) {
     return bySession.get(sessionId);
   }

@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.server.zk.txn.WriteRequest.NoBody;
 import io.castellan.zk.protocol.jute.JuteReader;
 
-/** closeSession (-11): ends the session; the connection is closed after the answer. */
+/** Handles closeSession (-11). The connection is closed after the response. */
 final class CloseSessionHandler implements WriteHandler<NoBody> {
   @Override
   public NoBody decode(JuteReader reader) {

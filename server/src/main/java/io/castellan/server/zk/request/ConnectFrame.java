@@ -3,7 +3,7 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.message.Connect;
 
-/** The answer to the first frame of a connection. */
+/** The response to a connect request. */
 record ConnectFrame(Connect.Response response) implements Outgoing {
   @Override
   public void write(JuteWriter writer) {

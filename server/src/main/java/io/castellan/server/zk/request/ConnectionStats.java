@@ -1,6 +1,9 @@
 package io.castellan.server.zk.request;
 
-/** What one connection has done. Owned by the ensemble lane. */
+/**
+ * The request statistics of one client connection, as reported by {@code cons}. Owned by the
+ * ensemble lane.
+ */
 public final class ConnectionStats {
   private long received;
   private long sent;
@@ -25,7 +28,7 @@ public final class ConnectionStats {
     }
   }
 
-  /** A tick has passed. Returns how many have since something was received. */
+  /** Counts a tick and returns the number of ticks since the last request. */
   int onTick() {
     return ++silentTicks;
   }
@@ -43,7 +46,7 @@ public final class ConnectionStats {
     latency.add(latencyMs);
   }
 
-  /** Forget everything but when the connection was made. */
+  /** Resets everything except the time at which the connection was established. */
   public void reset() {
     received = 0;
     sent = 0;
@@ -55,47 +58,45 @@ public final class ConnectionStats {
     latency.reset();
   }
 
-  /** How many requests came. */
+  /** Returns the number of requests received. */
   public long received() {
     return received;
   }
 
-  /** How many replies and events went. */
+  /** Returns the number of responses and watch events sent. */
   public long sent() {
     return sent;
   }
 
-  /** The short name of the last operation that was answered. */
+  /** Returns the abbreviated name of the last completed operation. */
   public String lastOperation() {
     return lastOperation;
   }
 
-  /** When the connection was made, by the wall clock. */
+  /** Returns the wall-clock time at which the connection was established. */
   public long establishedMs() {
     return establishedMs;
   }
 
-  /** The last xid of the client; -1 for none. */
+  /** Returns the client's last xid, or -1 if there has been none. */
   public long lastXid() {
     return lastXid;
   }
 
-  /** The zxid of the last reply; -1 for none. */
+  /** Returns the zxid of the last response, or -1 if there has been none. */
   public long lastZxid() {
     return lastZxid;
   }
 
-  /** When the last reply went, by the monotonic clock. */
+  /** Returns the monotonic time of the last response. */
   public long lastResponseMs() {
     return lastResponseMs;
   }
 
-  /** How long the last request took. */
   public long lastLatencyMs() {
     return lastLatencyMs;
   }
 
-  /** How long requests took. */
   public Latency latency() {
     return latency;
   }

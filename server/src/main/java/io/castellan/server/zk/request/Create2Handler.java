@@ -5,7 +5,9 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Create;
 
-/** create2 (15) and createContainer (19): makes a node and answers its path and stat. */
+/**
+ * Handles create2 (15) and createContainer (19), which create a znode and return its path and stat.
+ */
 final class Create2Handler implements WriteHandler<Create.Request> {
   @Override
   public Create.Request decode(JuteReader reader) {

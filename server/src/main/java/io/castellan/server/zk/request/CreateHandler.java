@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Create;
 
-/** create (1): makes a node and answers its path. */
+/** Handles create (1), which creates a znode and returns its path. */
 final class CreateHandler implements WriteHandler<Create.Request> {
   @Override
   public Create.Request decode(JuteReader reader) {

@@ -5,7 +5,9 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.CreateTtl;
 
-/** createTTL (21): makes a node with a time to live and answers its path and stat. */
+/**
+ * Handles createTTL (21), which creates a znode with a time to live and returns its path and stat.
+ */
 final class CreateTtlHandler implements WriteHandler<CreateTtl.Request> {
   @Override
   public CreateTtl.Request decode(JuteReader reader) {

@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Delete;
 
-/** delete (2): deletes a node without children. */
+/** Handles delete (2), which deletes a znode that has no children. */
 final class DeleteHandler implements WriteHandler<Delete.Request> {
   @Override
   public Delete.Request decode(JuteReader reader) {

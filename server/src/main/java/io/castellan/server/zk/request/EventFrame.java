@@ -6,7 +6,7 @@ import io.castellan.zk.protocol.KeeperState;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.message.ReplyHeader;
 
-/** A watch event on its way to a client. */
+/** A watch notification to be sent to a client. */
 record EventFrame(WatchEvent event) implements Outgoing {
   @Override
   public boolean isEvent() {

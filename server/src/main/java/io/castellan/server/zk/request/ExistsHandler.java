@@ -6,8 +6,9 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Exists;
 
 /**
- * exists (3): the stat of a node; may leave a data watch, on a missing node too. Since 3.9.2 a node
- * that is there must be readable (ZOOKEEPER-4799).
+ * Handles exists (3), which returns a znode's stat and can set a data watch, even on a znode that
+ * does not exist. Since ZooKeeper 3.9.2 it requires READ permission on an existing znode
+ * (ZOOKEEPER-4799).
  */
 final class ExistsHandler implements ReadHandler<Exists.Request> {
   @Override

@@ -5,7 +5,10 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** The body of a reply with an error. One for each error, since they are many. */
+/**
+ * The empty body of an error response. Errors are frequent, so there is one shared instance per
+ * error code.
+ */
 record Failure(KeeperError error) implements ResponseBody {
   private static final Map<KeeperError, Failure> ALL = new EnumMap<>(KeeperError.class);
 

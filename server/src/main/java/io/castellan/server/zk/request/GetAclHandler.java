@@ -10,8 +10,8 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAcl;
 
 /**
- * getACL (6): a node's access control list and its stat. Without the right to replace the list, a
- * client sees the users of digest entries but not their hashes (ZOOKEEPER-1392).
+ * Handles getACL (6), which returns a znode's ACL and stat. For a client without ADMIN permission,
+ * the hashes in digest entries are masked (ZOOKEEPER-1392).
  */
 final class GetAclHandler implements ReadHandler<GetAcl.Request> {
   @Override

@@ -4,7 +4,10 @@ import io.castellan.server.zk.tree.TreeImage;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAllChildrenNumber;
 
-/** getAllChildrenNumber (104): how many nodes are beneath a node. The tree keeps that count. */
+/**
+ * Handles getAllChildrenNumber (104), which returns a znode's number of descendants. The data tree
+ * maintains that count.
+ */
 final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNumber.Request> {
   @Override
   public GetAllChildrenNumber.Request decode(JuteReader reader) {
@@ -18,7 +21,8 @@ final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNum
 
   @Override
   public ResponseBody answer(GetAllChildrenNumber.Request request, Client client) {
-    // The root's other name counts the root itself, which for a stock server is a path below "".
+    // For the path "", Apache ZooKeeper also counts the root itself, because "/" is a path below
+    // "".
     int itself = request.path().isEmpty() ? 1 : 0;
     return Reads.answer(
         client,

@@ -3,7 +3,10 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetChildren2;
 
-/** getChildren2 (12): the names of a node's children and its stat; may leave a child watch. */
+/**
+ * Handles getChildren2 (12), which returns a znode's child names and stat and can set a child
+ * watch.
+ */
 final class GetChildren2Handler implements ReadHandler<GetChildren2.Request> {
   @Override
   public GetChildren2.Request decode(JuteReader reader) {

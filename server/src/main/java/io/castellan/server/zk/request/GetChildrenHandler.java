@@ -3,7 +3,7 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetChildren;
 
-/** getChildren (8): the names of a node's children; may leave a child watch. */
+/** Handles getChildren (8), which returns a znode's child names and can set a child watch. */
 final class GetChildrenHandler implements ReadHandler<GetChildren.Request> {
   @Override
   public GetChildren.Request decode(JuteReader reader) {

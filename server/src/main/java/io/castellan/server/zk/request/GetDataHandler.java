@@ -3,7 +3,7 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetData;
 
-/** getData (4): the data and the stat of a node; may leave a data watch. */
+/** Handles getData (4), which returns a znode's data and stat and can set a data watch. */
 final class GetDataHandler implements ReadHandler<GetData.Request> {
   @Override
   public GetData.Request decode(JuteReader reader) {

@@ -4,7 +4,10 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetEphemerals;
 import java.util.List;
 
-/** getEphemerals (103): the session's own ephemeral nodes whose paths begin with a text. */
+/**
+ * Handles getEphemerals (103), which returns the session's ephemeral znodes whose paths start with
+ * a prefix.
+ */
 final class GetEphemeralsHandler implements ReadHandler<GetEphemerals.Request> {
   @Override
   public GetEphemerals.Request decode(JuteReader reader) {

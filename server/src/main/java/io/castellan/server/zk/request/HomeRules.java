@@ -10,9 +10,9 @@ import io.castellan.zk.protocol.message.Create;
 import io.castellan.zk.protocol.message.Multi;
 
 /**
- * Which writes no leader hears of: those of clients that may only read while there is none, the end
- * of a session that only this server knows, and ephemeral nodes that such a session may not have.
- * Owned by the ensemble lane.
+ * Decides which writes this server responds to without forwarding them to the leader: any write in
+ * read-only mode, closing a local session, and creating an ephemeral znode in a local session that
+ * cannot be upgraded. Owned by the ensemble lane.
  */
 final class HomeRules {
   private final Ensemble ensemble;
@@ -23,7 +23,7 @@ final class HomeRules {
     this.localSessions = localSessions;
   }
 
-  /** Whether this server answers a write by itself, or a sync. */
+  /** Returns whether this server responds to the write or sync without involving the leader. */
   boolean concern(ClientRequest request, Session session) {
     if (ensemble.isReadOnly()) {
       return request.op() == OpCode.SYNC || request.handler() instanceof WriteHandler;
@@ -33,7 +33,7 @@ final class HomeRules {
             || (localSessions != LocalSessions.UPGRADED && wantsEphemeral(request)));
   }
 
-  /** The answer to one that {@linkplain #concern concerns} them. */
+  /** Returns the response to a request for which {@link #concern} is true. */
   ResponseBody answer(ClientRequest request) {
     if (request.op() == OpCode.CLOSE_SESSION) {
       return ResponseBody.EMPTY;
@@ -42,7 +42,7 @@ final class HomeRules {
         ensemble.isReadOnly() ? KeeperError.NOT_READ_ONLY : KeeperError.EPHEMERAL_ON_LOCAL_SESSION);
   }
 
-  /** Whether a write makes an ephemeral node, for which all servers must know its session. */
+  /** Returns whether the request creates an ephemeral znode, which requires a global session. */
   static boolean wantsEphemeral(ClientRequest request) {
     if (request.body() instanceof Create.Request create) {
       return isEphemeral(create);

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who the client of one connection has proved to be: at first an address, and then whatever it
- * proves. Owned by the ensemble lane.
+ * The authenticated ids of one connection: initially its IP address, plus every id that it
+ * authenticates later. Owned by the ensemble lane.
  */
 final class Identities {
   /** The result of an auth request. */
@@ -36,17 +36,17 @@ final class Identities {
     this.all = List.of(new Id(IpScheme.NAME, ip));
   }
 
-  /** All of them; the list does not change any more. */
+  /** Returns the current ids as an immutable list. */
   List<Id> all() {
     return all;
   }
 
-  /** Who has asked, for the audit log. */
+  /** Returns the client's details for the audit log. */
   AuditLog.Asker asker(long sessionId, List<Id> asking) {
     return new AuditLog.Asker(sessionId, ip, asking);
   }
 
-  /** Adds the identities that the credentials of an auth request prove. */
+  /** Authenticates the credentials of an auth request and adds the resulting ids. */
   Result authenticate(String schemeName, byte @Nullable [] credentials) {
     AuthScheme scheme = settings.acls().schemes().find(schemeName);
     if (scheme instanceof X509Scheme) {
@@ -76,7 +76,7 @@ final class Identities {
         || bytes > settings.limits().maxIdentityBytes();
   }
 
-  /** Adds identities from TLS or SASL; each counts once. */
+  /** Adds ids from TLS or SASL, ignoring duplicates. */
   void add(List<Id> proved) {
     all = with(proved);
   }
@@ -94,7 +94,10 @@ final class Identities {
     return List.copyOf(grown);
   }
 
-  /** Whether they are enough to ask for anything. */
+  /**
+   * Returns whether the client has authenticated with one of the required schemes, if there are
+   * any.
+   */
   boolean suffice() {
     List<String> required = settings.requiredSchemes();
     if (required.isEmpty()) {

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-/** How long requests took, in whole milliseconds. Owned by the ensemble lane. */
+/** Request latency statistics in whole milliseconds. Owned by the ensemble lane. */
 public final class Latency {
   private long count;
   private long totalMs;
@@ -14,7 +14,6 @@ public final class Latency {
     maxMs = Math.max(maxMs, ms);
   }
 
-  /** Forget all of it. */
   public void reset() {
     count = 0;
     totalMs = 0;
@@ -22,32 +21,29 @@ public final class Latency {
     maxMs = 0;
   }
 
-  /** Forget the longest. */
+  /** Resets the maximum latency to the minimum. */
   public void resetMax() {
     maxMs = count == 0 ? 0 : minMs;
   }
 
-  /** The shortest, 0 before the first. */
+  /** Returns the minimum latency, or 0 before the first request. */
   public long minMs() {
     return count == 0 ? 0 : minMs;
   }
 
-  /** The longest. */
   public long maxMs() {
     return maxMs;
   }
 
-  /** How many there were. */
   public long count() {
     return count;
   }
 
-  /** All together. */
   public long totalMs() {
     return totalMs;
   }
 
-  /** The mean, 0 before the first. */
+  /** Returns the mean latency, or 0 before the first request. */
   public double averageMs() {
     return count == 0 ? 0 : (double) totalMs / count;
   }

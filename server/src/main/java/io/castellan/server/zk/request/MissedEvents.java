@@ -7,11 +7,11 @@ import io.castellan.zk.protocol.data.Acl;
 import java.util.List;
 
 /**
- * Leaves the watches of a client that has come back, and tells it at once of those whose event it
- * has missed: what happened after {@code relativeZxid} and can still be seen in the tree.
+ * Restores the watches of a reconnected client. If the data tree shows that a watched znode changed
+ * after {@code relativeZxid}, the event is sent immediately instead.
  */
 record MissedEvents(Client client, long relativeZxid) {
-  /** While watches are set again no transaction fires. */
+  /** The zxid of a missed event, which no current transaction triggers. */
   private static final long NO_ZXID = -1;
 
   void watchData(List<String> paths) {

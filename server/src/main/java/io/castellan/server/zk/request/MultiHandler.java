@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/** multi (14): several writes, all or none. */
+/** Handles multi (14), which applies several writes atomically. */
 final class MultiHandler implements WriteHandler<Multi.Request> {
   @Override
   public Multi.Request decode(JuteReader reader) {

@@ -22,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * multiRead (22): several getData and getChildren, each with its own outcome. Their watch flags are
- * ignored, as in Apache ZooKeeper.
+ * Handles multiRead (22), a batch of getData and getChildren operations that succeed or fail
+ * independently. Their watch flags are ignored, as in Apache ZooKeeper.
  */
 final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
 
-  /** The header of a result, and its error code or length. */
+  /** Size of a result's header plus its error code or length field. */
   private static final int RESULT_BYTES = 13;
 
   @Override
@@ -69,7 +69,8 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   private static ResponseBody reject(
       Client client, String property, int limit, List<MultiReadOp> ops) {
     log.warn(
-        "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={} session=0x{} client={}",
+        "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={}"
+            + " session=0x{} client={}",
         property,
         limit,
         ops.size(),

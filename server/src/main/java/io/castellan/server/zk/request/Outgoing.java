@@ -2,17 +2,23 @@ package io.castellan.server.zk.request;
 
 import io.castellan.zk.protocol.jute.JuteWriter;
 
-/** A frame for a client. Immutable; made on the ensemble lane, written on an event loop. */
+/**
+ * A response or watch event to be sent to a client. Immutable; created on the ensemble lane and
+ * encoded on an event loop.
+ */
 public interface Outgoing {
-  /** Write the frame, without its length. */
+  /** Writes the frame without its length prefix. */
   void write(JuteWriter writer);
 
-  /** Roughly how much memory the frame keeps alive beside the tree while it waits to be sent. */
+  /**
+   * Returns the approximate memory that the queued frame retains, not counting data shared with the
+   * data tree.
+   */
   default int retainedBytes() {
     return 0;
   }
 
-  /** Whether it is a watch event, and no answer to a request. */
+  /** Returns whether the frame is a watch event, as opposed to a response. */
   default boolean isEvent() {
     return false;
   }

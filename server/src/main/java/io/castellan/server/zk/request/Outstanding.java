@@ -5,8 +5,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * How much this server has taken in and not answered yet. Event loops count what comes, the
- * ensemble lane what is answered; anyone may look, at numbers that are a moment old.
+ * Counts the requests that the server has read but not yet responded to. Event loops count arrivals
+ * and the ensemble lane counts completions. Any thread may read the totals, which can be slightly
+ * stale.
  */
 public final class Outstanding {
   private final ZooThrottle.Large limit;
@@ -23,9 +24,10 @@ public final class Outstanding {
   }
 
   /**
-   * Takes a request in, unless it is a large one and there are too many of these. On an event loop.
+   * Admits a request unless it is large and would exceed the total size limit for large requests.
+   * Called on an event loop.
    *
-   * @return whether it is
+   * @return whether the request was admitted
    */
   public boolean tryAdmit(int bytes) {
     if (!limit.concerns(bytes)) {
@@ -38,13 +40,13 @@ public final class Outstanding {
     return true;
   }
 
-  /** Requests were read. On an event loop. */
+  /** Counts requests that have been read. Called on an event loop. */
   public void onAdmitted(int count, long bytes) {
     admitted.add(count);
     admittedBytes.add(bytes);
   }
 
-  /** A request was answered. On the ensemble lane. */
+  /** Counts a completed request. Called on the ensemble lane. */
   void onAnswered(int bytes) {
     answeredNow++;
     answeredBytesNow += bytes;
@@ -53,7 +55,7 @@ public final class Outstanding {
     }
   }
 
-  /** Let everyone see what was answered. On the ensemble lane, once for each drain. */
+  /** Makes the completions visible to other threads. Called on the ensemble lane once per drain. */
   public void publish() {
     if (answered != answeredNow) {
       answered = answeredNow;
@@ -61,12 +63,12 @@ public final class Outstanding {
     }
   }
 
-  /** How many requests are not answered. */
+  /** Returns the number of outstanding requests. */
   public long count() {
     return Math.max(0, admitted.sum() - answered);
   }
 
-  /** How many bytes they have. */
+  /** Returns the total size of the outstanding requests. */
   public long bytes() {
     return Math.max(0, admittedBytes.sum() - answeredBytes);
   }

@@ -3,9 +3,9 @@ package io.castellan.server.zk.request;
 import io.castellan.server.zk.txn.WriteRequest.NoBody;
 import io.castellan.zk.protocol.jute.JuteReader;
 
-/** ping (11): keeps the session alive, as every request does. */
+/** Handles ping (11), which only keeps the session alive. */
 final class PingHandler implements ReadHandler<NoBody> {
-  /** The number of all pings, in the answer even where the request had another. */
+  /** The xid of every ping response, even if the request had a different xid. */
   static final int XID = -2;
 
   @Override

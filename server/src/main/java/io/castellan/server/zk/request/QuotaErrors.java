@@ -12,11 +12,11 @@ import io.castellan.zk.protocol.txn.MultiTxn;
 import io.castellan.zk.protocol.txn.Txn;
 import java.util.List;
 
-/** Counts the writes that a quota has refused, by the path that they were for. */
+/** Counts the writes rejected by a hard quota, per namespace. */
 final class QuotaErrors {
   private QuotaErrors() {}
 
-  /** A write was decided; most are not refused. */
+  /** Counts the write, or each operation of a multi, if it failed with QUOTAEXCEEDED. */
   static void count(Object request, PlannedTxn planned, LaneMetrics metrics) {
     Txn txn = planned.txn().txn();
     if (isQuotaExceeded(txn)) {

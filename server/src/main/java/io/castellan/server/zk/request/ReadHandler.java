@@ -1,11 +1,11 @@
 package io.castellan.server.zk.request;
 
 /**
- * Answers an operation that changes nothing.
+ * Handles an operation that does not modify the data tree.
  *
  * @param <R> the operation's request record
  */
 public non-sealed interface ReadHandler<R> extends RequestHandler<R> {
-  /** Answers, on the ensemble lane, with the tree as it is now. */
+  /** Computes the response from the current data tree. Called on the ensemble lane. */
   ResponseBody answer(R request, Client client);
 }

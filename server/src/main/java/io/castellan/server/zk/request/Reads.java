@@ -5,11 +5,17 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.NullString;
 import java.util.function.Function;
 
-/** What reads have in common: the node must be there, and the client must be allowed to read it. */
+/**
+ * Helpers for read handlers, which must check that the znode exists and that the client may read
+ * it.
+ */
 final class Reads {
   private Reads() {}
 
-  /** Answers from a node that exists and may be read, or with the error. */
+  /**
+   * Applies the function to the znode if it exists and is readable, and otherwise returns the
+   * error.
+   */
   static ResponseBody answer(Client client, String path, Function<Znode, ResponseBody> found) {
     if (NullString.is(path)) {
       return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
@@ -24,14 +30,14 @@ final class Reads {
     return found.apply(node);
   }
 
-  /** A data watch where the client asked for one. */
+  /** Sets a data watch if the client requested one. */
   static void watchData(Client client, String path, boolean watch) {
     if (watch) {
       client.watches().addData(path, client);
     }
   }
 
-  /** A child watch where the client asked for one. */
+  /** Sets a child watch if the client requested one. */
   static void watchChildren(Client client, String path, boolean watch) {
     if (watch) {
       client.watches().addChild(path, client);

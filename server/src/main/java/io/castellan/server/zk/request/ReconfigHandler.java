@@ -6,8 +6,8 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Reconfig;
 
 /**
- * reconfig (16): changes who is in the ensemble, and answers the new configuration. A server alone
- * has no ensemble to change; the planner refuses it with the error that tells why.
+ * Handles reconfig (16), which changes the ensemble's membership and returns the new configuration.
+ * On a standalone server, {@code TxnPlanner} rejects the request with the appropriate error.
  */
 final class ReconfigHandler implements WriteHandler<Reconfig.Request> {
   @Override

@@ -5,15 +5,15 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 
 /**
- * Answers what is no request with an error. It stands in line like any other, so that its answer
- * shows the zxid of its turn.
+ * Responds with an error to a request that cannot be executed. The response is ordered like any
+ * other, so it carries the correct zxid.
  */
 public enum Refusal implements ReadHandler<NoBody> {
-  /** The bytes of its body are not those of the operation. */
+  /** The request body could not be decoded. */
   UNREADABLE(KeeperError.MARSHALLING_ERROR, false),
-  /** It has waited for too long before it could begin. */
+  /** The request waited too long in the request throttle. */
   THROTTLED(KeeperError.THROTTLED_OP, false),
-  /** There is no such operation, or it is not for clients. */
+  /** The opcode is unknown or not available to clients. */
   UNKNOWN(KeeperError.UNIMPLEMENTED, true);
 
   private final KeeperError error;
@@ -24,7 +24,7 @@ public enum Refusal implements ReadHandler<NoBody> {
     this.endsConnection = endsConnection;
   }
 
-  /** Whether nothing after it is listened to. */
+  /** Returns whether the connection is closed after the response. */
   public boolean endsConnection() {
     return endsConnection;
   }

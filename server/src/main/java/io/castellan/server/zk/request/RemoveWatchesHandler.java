@@ -4,12 +4,12 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.RemoveWatches;
 
-/** removeWatches (18): takes watches of this connection back. */
+/** Handles removeWatches (18), which removes watches of the connection. */
 final class RemoveWatchesHandler implements ReadHandler<RemoveWatches.Request> {
   @Override
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
-    WatchKind.ofRequest(request.type()); // an unknown kind is an undecodable request
+    WatchKind.ofRequest(request.type()); // an unknown watcher type is a decoding error
     return request;
   }
 

@@ -3,18 +3,18 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteReader;
 
 /**
- * Answers one operation. Stateless; one serves all connections.
+ * Handles one ZooKeeper operation. Handlers are stateless and shared by all connections.
  *
  * @param <R> the operation's request record
  */
 public sealed interface RequestHandler<R> permits ReadHandler, WriteHandler {
   /**
-   * Reads the body of a request. On an event loop.
+   * Decodes a request body. Called on an event loop.
    *
-   * @throws io.castellan.zk.protocol.jute.JuteException when the bytes are no such body
+   * @throws io.castellan.zk.protocol.jute.JuteException if the body is malformed
    */
   R decode(JuteReader reader);
 
-  /** What the four-letter word {@code cons} calls the operation. */
+  /** Returns the operation's abbreviated name in the output of {@code cons}. */
   String shortName();
 }

@@ -5,11 +5,11 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which handler answers which operation. Immutable. */
+/** Maps each client opcode to its request handler. Immutable. */
 public final class RequestTable {
   private final Map<OpCode, RequestHandler<?>> handlers = new EnumMap<>(OpCode.class);
 
-  /** All operations that clients may ask a server for. */
+  /** Registers the handlers of all client operations. */
   public RequestTable() {
     handlers.put(OpCode.CREATE, new CreateHandler());
     handlers.put(OpCode.CREATE2, new Create2Handler());
@@ -40,7 +40,7 @@ public final class RequestTable {
     handlers.put(OpCode.CLOSE_SESSION, new CloseSessionHandler());
   }
 
-  /** The handler of an operation, or null when clients may not ask for it. */
+  /** Returns the operation's handler, or null if clients may not use the operation. */
   public @Nullable RequestHandler<?> find(@Nullable OpCode op) {
     return op == null ? null : handlers.get(op);
   }

@@ -9,11 +9,11 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets only so many requests be under way; the others wait in the order in which they came, so that
- * each connection keeps its own. Owned by the ensemble lane.
+ * Limits the number of requests in flight. Further requests wait in arrival order, which preserves
+ * each connection's order. Owned by the ensemble lane.
  *
- * <p>One that nobody waits for any more is dropped when its turn comes, and one that has waited for
- * too long is answered with an error (ZOOKEEPER-3243).
+ * <p>A stale request is dropped when it reaches the head of the queue, and a request that has
+ * waited too long fails with THROTTLEDOP (ZOOKEEPER-3243).
  */
 final class RequestThrottle {
   private final ZooThrottle.Requests settings;
@@ -33,7 +33,7 @@ final class RequestThrottle {
     this.metrics = metrics;
   }
 
-  /** A request wants to begin. */
+  /** Dispatches the request, or queues it if the limit has been reached. */
   void onRequest(Client client, ClientRequest request, long nowNanos) {
     if (settings.maxUnderWay() <= 0) {
       client.dispatch(request);
@@ -46,12 +46,12 @@ final class RequestThrottle {
     release(nowNanos);
   }
 
-  /** One begins that does not wait for others. */
+  /** Counts a request that bypasses the queue as in flight. */
   void onUrgent() {
     underWay++;
   }
 
-  /** One that had begun is answered, or will never be. */
+  /** Frees the slot of a dispatched request that has completed or been abandoned. */
   void onFinished(long nowNanos) {
     if (settings.maxUnderWay() > 0) {
       underWay--;
@@ -59,7 +59,10 @@ final class RequestThrottle {
     }
   }
 
-  /** A read is answered while it is dispatched, and calls back here: the loop is entered once. */
+  /**
+   * Dispatches queued requests up to the limit. Guards against re-entry, because a read completes
+   * during dispatch and calls {@link #onFinished}.
+   */
   private void release(long nowNanos) {
     if (releasing) {
       return;
@@ -103,7 +106,8 @@ final class RequestThrottle {
             && held.waitedMs(nowNanos) > settings.maxWaitMs()
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
-            && !(request.handler() instanceof Refusal); // which may end the connection
+            // its error may have to close the connection
+            && !(request.handler() instanceof Refusal);
     if (overdue) {
       metrics.onOverdue();
     }

@@ -3,10 +3,10 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * The reply to a request.
+ * The response to a request: a reply header and a body.
  *
- * @param xid that of the request
- * @param zxid the last transaction that this server has applied
+ * @param xid the request's xid
+ * @param zxid the last zxid that this server has applied
  */
 record Response(int xid, long zxid, ResponseBody body) implements Outgoing {
   @Override

@@ -3,21 +3,21 @@ package io.castellan.server.zk.request;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
-/** What follows the header of a reply. Immutable. */
+/** The part of a response that follows the reply header. Immutable. */
 @FunctionalInterface
 public interface ResponseBody {
-  /** Nothing follows. */
+  /** The body of a successful response that has no fields. */
   ResponseBody EMPTY = writer -> {};
 
-  /** Write the body. On an event loop. */
+  /** Encodes the body. Called on an event loop. */
   void write(JuteWriter writer);
 
-  /** The error that the header carries. */
+  /** Returns the error code for the reply header. */
   default KeeperError error() {
     return KeeperError.OK;
   }
 
-  /** The body of a reply that carries an error: nothing. */
+  /** Returns the empty body of an error response. */
   static ResponseBody error(KeeperError error) {
     return Failure.of(error);
   }

@@ -4,7 +4,8 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.message.Sasl;
 
 /**
- * The answer to sasl (102). Unlike others it has its body with an error too, and always the zxid 0.
+ * The response to sasl (102). Unlike other responses it has a body even on error, and its zxid is
+ * always 0.
  */
 record SaslFrame(int xid, SaslStep step) implements Outgoing {
   @Override

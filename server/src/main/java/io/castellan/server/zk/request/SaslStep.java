@@ -6,24 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of a token of a client's SASL exchange.
+ * The result of evaluating one SASL token from a client.
  *
- * @param token the server's token for it, null when it needs none
- * @param error why the connection is closed after the answer, or OK
- * @param proved the identities that this step has proved
+ * @param token the server's response token, or null if there is none
+ * @param error the error after which the connection is closed, or OK
+ * @param proved the ids authenticated by this step
  */
 public record SaslStep(byte @Nullable [] token, KeeperError error, List<Id> proved) {
-  /** An answer, and perhaps the end of a successful exchange. */
+  /** Returns a result that continues or successfully completes the exchange. */
   public static SaslStep answered(byte @Nullable [] token, List<Id> proved) {
     return new SaslStep(token, KeeperError.OK, proved);
   }
 
-  /** A failure that ends the connection. */
+  /** Returns a failure, after which the connection is closed. */
   public static SaslStep failed(KeeperError error) {
     return new SaslStep(null, error, List.of());
   }
 
-  /** Whether the connection is closed after the answer. */
+  /** Returns whether the connection is closed after the response. */
   public boolean isOver() {
     return error != KeeperError.OK;
   }

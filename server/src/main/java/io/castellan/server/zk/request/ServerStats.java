@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-/** What this server has done for all its clients. Owned by the ensemble lane. */
+/** The server-wide request statistics, as reported by {@code srvr}. Owned by the ensemble lane. */
 public final class ServerStats {
   private long received;
   private long sent;
@@ -19,24 +19,22 @@ public final class ServerStats {
     latency.add(latencyMs);
   }
 
-  /** Start anew. */
   public void reset() {
     received = 0;
     sent = 0;
     latency.reset();
   }
 
-  /** How many requests came. */
+  /** Returns the number of requests received. */
   public long received() {
     return received;
   }
 
-  /** How many replies and events went. */
+  /** Returns the number of responses and watch events sent. */
   public long sent() {
     return sent;
   }
 
-  /** How long requests took. */
   public Latency latency() {
     return latency;
   }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a connection comes by its session: by a new one, or by one that its client had before,
- * perhaps on another server. Owned by the ensemble lane.
+ * Handles a connect request by creating a new session or resuming an existing one, which may have
+ * been on another server. Owned by the ensemble lane.
  */
 final class SessionDoor {
   private static final Logger log = LoggerFactory.getLogger(SessionDoor.class);
@@ -31,11 +31,11 @@ final class SessionDoor {
     this.ensemble = clients.ensemble();
   }
 
-  /** The first frame of the connection. */
+  /** Validates the connect request, then creates or resumes the session. */
   void connect(Connect.Request request, Reply reply) {
     String objection = objection(request);
     if (objection != null) {
-      log.info("client refused, {} client={}", objection, client.peer());
+      log.info("Refusing session request: {} client={}", objection, client.peer());
       reply.close();
       return;
     }
@@ -51,20 +51,20 @@ final class SessionDoor {
 
   private @Nullable String objection(Connect.Request request) {
     if (!clients.connectionThrottle().admits(purpose(request), clients.nowMs())) {
-      return "more come than are let in at a time";
+      return "the connection throttle's rate limit is exceeded";
     }
     if (!ensemble.isOpen()) {
-      return "this server has no leader, or leads and serves nobody else";
+      return "this server has no leader, or is a leader with leaderServes=no";
     }
     if (ensemble.isReadOnly() && !Boolean.TRUE.equals(request.readOnly())) {
-      return "this server has no leader, and the client does not only want to read";
+      return "this server is in read-only mode and the client does not allow read-only sessions";
     }
     long zxid = ensemble.tree().lastZxid();
     if (request.lastZxidSeen() > zxid) {
-      // It has seen a later state on another server; it must not travel back in time.
-      return "it has seen zxid 0x"
+      // The client has seen newer state on another server and must not go back in time.
+      return "the client has seen zxid 0x"
           + Long.toHexString(request.lastZxidSeen())
-          + " and this server is at 0x"
+          + ", but this server's last zxid is 0x"
           + Long.toHexString(zxid);
     }
     return null;
@@ -103,8 +103,10 @@ final class SessionDoor {
       return;
     }
     if (ensemble.isReadOnly()) {
-      // It may well be alive where there is a leader: its client looks on.
-      log.info("client refused, its session is not one of readers client={}", client.peer());
+      // The session may still be alive in the quorum, so let the client try another server.
+      log.info(
+          "Refusing to resume a global session because this server is in read-only mode client={}",
+          client.peer());
       reply.close();
       return;
     }
@@ -119,14 +121,17 @@ final class SessionDoor {
           }
           if (!client.isGone()) {
             dropOther(id);
-            // A server that is behind its leader may not have heard of the session yet.
+            // A server that lags behind the leader may not have applied the createSession yet.
             ensemble.sessions().add(id, timeoutMs, clients.nowMs());
           }
           client.onSessionReady(() -> attach(id, timeoutMs, request.readOnly(), reply));
         });
   }
 
-  /** Not before the password: who does not know it must not be able to disturb who does. */
+  /**
+   * Disconnects the session's previous connection. Called only after the password check, so that a
+   * client without the password cannot disconnect the owner.
+   */
   private void dropOther(long sessionId) {
     Client other = clients.ofSession(sessionId);
     if (other != null && other != client) {
@@ -136,7 +141,8 @@ final class SessionDoor {
 
   private void refuse(Connect.Request request, Reply reply) {
     log.info(
-        "session refused session=0x{} client={}",
+        "Refusing to resume a session that has expired or whose password is wrong session=0x{}"
+            + " client={}",
         Long.toHexString(request.sessionId()),
         client.peer());
     reply.sendAndClose(
@@ -148,7 +154,7 @@ final class SessionDoor {
   private void attach(long id, int timeoutMs, @Nullable Boolean readOnly, Reply reply) {
     Session mine = ensemble.sessions().find(id);
     if (mine == null) {
-      reply.close(); // it was closed between its creation and now, from another connection
+      reply.close(); // another connection has closed the session meanwhile
       return;
     }
     ensemble.sessions().retime(mine, timeoutMs, clients.nowMs());
@@ -159,7 +165,10 @@ final class SessionDoor {
                 0, timeoutMs, id, SessionPassword.of(id), answerReadOnly(readOnly))));
   }
 
-  /** Who did not send the flag does not expect it back. */
+  /**
+   * Returns the read-only flag for the response, or null if the request had none, because such a
+   * client does not expect one.
+   */
   private @Nullable Boolean answerReadOnly(@Nullable Boolean asked) {
     return asked == null ? null : (Boolean) ensemble.isReadOnly();
   }

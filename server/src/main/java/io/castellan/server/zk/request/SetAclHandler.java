@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.SetAcl;
 
-/** setACL (7): replaces a node's access control list and answers its stat. */
+/** Handles setACL (7), which replaces a znode's ACL and returns its stat. */
 final class SetAclHandler implements WriteHandler<SetAcl.Request> {
   @Override
   public SetAcl.Request decode(JuteReader reader) {

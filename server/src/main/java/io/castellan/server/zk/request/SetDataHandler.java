@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.SetData;
 
-/** setData (5): replaces a node's data and answers its stat. */
+/** Handles setData (5), which replaces a znode's data and returns its stat. */
 final class SetDataHandler implements WriteHandler<SetData.Request> {
   @Override
   public SetData.Request decode(JuteReader reader) {

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * setWatches (101) and setWatches2 (105): restores watches after a reconnect and sends the events
- * that the client missed.
+ * Handles setWatches (101) and setWatches2 (105), which restore watches after a reconnect and send
+ * the events that the client missed.
  *
- * <p>Apache ZooKeeper works through the request in order, and stops with a marshalling error at a
- * null vector or at the null path of a one-time watch. The watches before that point stay set.
+ * <p>Apache ZooKeeper processes the request in order and stops with a marshalling error at a null
+ * vector or at a null path for a one-time watch. The watches before that point stay set.
  */
 final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> {
   /** The vectors of a request, in wire order. */

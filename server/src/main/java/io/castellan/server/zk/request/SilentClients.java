@@ -7,29 +7,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the connections that clients have left behind without a word: a firewall has forgotten
- * them, or a network was down, and the clients have gone on with their sessions at other servers.
- * So no session ends here that would take its connection along, and each would keep its watches and
- * its place among those of its address. Owned by the ensemble lane.
+ * Closes connections that a client abandoned without closing them, for example after a firewall or
+ * network failure, while its session lives on at another server. Session expiry never closes such a
+ * connection, so it would keep its watches and count toward {@code maxClientCnxns} forever. Owned
+ * by the ensemble lane.
  *
- * <p>Time is counted in looks, once a tick: while the whole process stands still nobody is heard.
+ * <p>Idle time is measured in checks, one per tick, so that a pause of the whole process does not
+ * make clients look idle.
  */
 public final class SilentClients {
   private static final Logger log = LoggerFactory.getLogger(SilentClients.class);
 
-  /** By then a session has ended whose client is silent everywhere. */
+  /**
+   * Grace period beyond the session timeout, by which time a session that is idle on every server
+   * has expired.
+   */
   private static final int SPARE_TICKS = 2;
 
   private final Clients clients;
   private final int tickMs;
 
-  /** Begins with {@link #start}. */
+  /** Creates the reaper, which does nothing until {@link #start} is called. */
   public SilentClients(Clients clients, int tickMs) {
     this.clients = clients;
     this.tickMs = tickMs;
   }
 
-  /** Look for the first time when a tick has passed. On the lane. */
+  /** Schedules the next check in one tick. Call on the ensemble lane. */
   public void start() {
     clients.ensemble().lane().schedule(tickMs, this::look);
   }
@@ -41,7 +45,8 @@ public final class SilentClients {
       long silentMs = (long) tickMs * (client.stats().onTick() - SPARE_TICKS);
       if (session != null && silentMs >= session.timeoutMs()) {
         log.info(
-            "connection closed, silent for {} ms while its session lives on session=0x{} client={}",
+            "Closing connection that has been idle for {} ms; its session is probably active on"
+                + " another server session=0x{} client={}",
             silentMs,
             Long.toHexString(session.id()),
             client.peer());

@@ -4,8 +4,8 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Sync;
 
 /**
- * sync (9): answers once this server has caught up with the leader, which a server alone always
- * has.
+ * Handles sync (9), which responds once this server has caught up with the leader. A standalone
+ * server is always caught up.
  */
 final class SyncHandler implements ReadHandler<Sync.Request> {
   @Override

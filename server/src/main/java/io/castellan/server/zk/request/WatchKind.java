@@ -4,17 +4,17 @@ import io.castellan.server.zk.tree.WatchMode;
 import io.castellan.server.zk.tree.WatchTable;
 import io.castellan.zk.protocol.jute.JuteException;
 
-/** Which watches a client means when it asks for them or takes them back. */
+/** The watcher type in a checkWatches or removeWatches request. */
 enum WatchKind {
-  /** Those that getChildren left. */
+  /** Child watches, set by getChildren. */
   CHILDREN(1),
-  /** Those that exists and getData left. */
+  /** Data watches, set by exists and getData. */
   DATA(2),
-  /** All of them. */
+  /** Watches of every type. */
   ANY(3),
-  /** Persistent ones. */
+  /** Persistent watches. */
   PERSISTENT(4),
-  /** Persistent recursive ones. */
+  /** Persistent recursive watches. */
   PERSISTENT_RECURSIVE(5);
 
   private final int code;
@@ -47,7 +47,10 @@ enum WatchKind {
     };
   }
 
-  /** Every one of them is taken back, whichever it is that was held. */
+  /**
+   * Removes all of the client's watches of this type on the path, and returns whether there were
+   * any.
+   */
   boolean remove(String path, Client client) {
     WatchTable table = client.watches();
     boolean removed = false;

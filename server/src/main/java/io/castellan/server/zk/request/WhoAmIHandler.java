@@ -8,7 +8,7 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.WhoAmI;
 import java.util.List;
 
-/** whoAmI (107): the identities of the connection, without their secrets. */
+/** Handles whoAmI (107), which returns the connection's ids without their password hashes. */
 final class WhoAmIHandler implements ReadHandler<NoBody> {
   @Override
   public NoBody decode(JuteReader reader) {

@@ -3,11 +3,14 @@ package io.castellan.server.zk.request;
 import io.castellan.server.zk.txn.PlannedTxn;
 
 /**
- * Answers an operation that goes through the log.
+ * Handles an operation that is committed as a transaction.
  *
  * @param <R> the operation's request record
  */
 public non-sealed interface WriteHandler<R> extends RequestHandler<R> {
-  /** Answers, on the ensemble lane, a request whose transaction was applied and is no error. */
+  /**
+   * Builds the response after the request's transaction was applied successfully. Called on the
+   * ensemble lane.
+   */
   ResponseBody answer(R request, PlannedTxn planned);
 }

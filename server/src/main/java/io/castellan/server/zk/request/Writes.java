@@ -3,11 +3,11 @@ package io.castellan.server.zk.request;
 import io.castellan.server.zk.tree.Change;
 import io.castellan.server.zk.txn.PlannedTxn;
 
-/** What writes have in common. */
+/** Helpers for write handlers. */
 final class Writes {
   private Writes() {}
 
-  /** The one change that a single write made. */
+  /** Returns the only change made by a write that is not a multi. */
   static Change only(PlannedTxn planned) {
     return planned.done().changes().get(0);
   }

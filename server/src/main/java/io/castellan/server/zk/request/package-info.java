@@ -1,18 +1,17 @@
 /**
- * Requests: one handler per operation, the table that finds it, and the lane's side of a
- * connection.
+ * ZooKeeper request processing: one handler per operation, the table that maps opcodes to handlers,
+ * and the ensemble lane's state for each connection.
  *
- * <p>A handler decodes on the connection's event loop and answers on the ensemble lane. What it
- * answers with holds the immutable node itself, or its children, and is written to the wire later,
- * by the event loop: the lane neither copies nor encodes anything.
+ * <p>A handler decodes a request on the connection's event loop and processes it on the ensemble
+ * lane. The response references the immutable znode or its children and is encoded later by the
+ * event loop, so the lane neither copies nor encodes data.
  *
- * <p>Requests of one connection are answered in order. One that reads waits while a write before it
- * is on its way through the log, and so does everything behind it; a later write does not wait, it
- * is planned at once, but its effect cannot be seen by the reads before it, since they run as soon
- * as the write before them is applied.
+ * <p>A connection's responses are sent in request order. A read waits until all earlier writes of
+ * its connection have been applied. A write does not wait and is prepared immediately, but earlier
+ * reads cannot see its effect, because they run as soon as the write before them is applied.
  *
- * <p>What looks wrong and is right: pings wait in that order too. A ping that overtook a write
- * would tell the client of a zxid before the reply that belongs to it.
+ * <p>Pings deliberately wait in the same order. A ping response that overtook a write would show
+ * the client a zxid before the response that belongs to it.
  */
 @NullMarked
 package io.castellan.server.zk.request;

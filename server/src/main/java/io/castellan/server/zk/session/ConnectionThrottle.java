@@ -4,21 +4,21 @@ import io.castellan.server.config.ZooThrottle;
 import java.util.function.DoubleSupplier;
 
 /**
- * Decides whether one more session may be opened now. Owned by the ensemble lane.
+ * Rate-limits connect requests. Owned by the ensemble lane.
  *
- * <p>Two limits in one, as with stock (ZOOKEEPER-3242). A bucket of tokens bounds the rate. And
- * while the bucket stays empty a growing share of all comers is refused at random, which shrinks
- * again as the bucket fills: the active queue management BLUE (Feng, Kandlur, Saha and Shin, 1999),
- * so that a crowd that comes back at once is spread over time instead of beaten back as a whole.
+ * <p>Like Apache ZooKeeper's BlueThrottle (ZOOKEEPER-3242), it combines two mechanisms. A token
+ * bucket bounds the rate. In addition, requests are dropped at random with a probability that rises
+ * while the bucket is empty and falls as it refills. This is the BLUE active queue management
+ * algorithm (Feng, Kandlur, Saha and Shin, 1999), which spreads a reconnect storm over time.
  */
 public final class ConnectionThrottle {
-  /** What a client comes for. */
+  /** The kind of connect request, which determines its cost in tokens. */
   public enum Purpose {
-    /** A session of the whole ensemble. */
+    /** Creates a global session. */
     OPEN,
-    /** A session that only this server knows. */
+    /** Creates a local session. */
     OPEN_LOCAL,
-    /** The session that it had before. */
+    /** Resumes an existing session. */
     RESUME
   }
 
@@ -30,8 +30,10 @@ public final class ConnectionThrottle {
   private double refusedShare;
 
   /**
-   * @param random gives numbers from 0 until 1
-   * @param nowMs the monotonic clock
+   * Creates a throttle with a full bucket.
+   *
+   * @param random supplies values from 0 inclusive to 1 exclusive
+   * @param nowMs the current monotonic time
    */
   public ConnectionThrottle(ZooThrottle.Connections settings, DoubleSupplier random, long nowMs) {
     this.settings = settings;
@@ -42,9 +44,9 @@ public final class ConnectionThrottle {
   }
 
   /**
-   * Whether a session may be opened, or taken up again; it has been paid for then.
+   * Returns whether the connect request is admitted, and if so takes its tokens.
    *
-   * @param nowMs the monotonic clock
+   * @param nowMs the current monotonic time
    */
   public boolean admits(Purpose purpose, long nowMs) {
     if (settings.tokens() <= 0) {
@@ -90,12 +92,12 @@ public final class ConnectionThrottle {
     return random.getAsDouble() < refusedShare;
   }
 
-  /** How many tokens are gone. */
+  /** Returns the number of tokens missing from the bucket. */
   public int used() {
     return settings.tokens() - tokens;
   }
 
-  /** Which share of all comers is refused at random now, from 0 to 1. */
+  /** Returns the current probability, from 0 to 1, that a connect request is dropped at random. */
   public double refusedShare() {
     return refusedShare;
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.session;
 
-/** A session that its tracker knows. Owned by the ensemble lane. */
+/** A session in the {@link SessionTracker}. Owned by the ensemble lane. */
 public final class Session {
   private final long id;
   int timeoutMs;
@@ -8,7 +8,7 @@ public final class Session {
   boolean closing;
   boolean local;
 
-  /** Whether it stands among those that the leader will be told of. */
+  /** Whether the session is in the list of touched sessions to be reported to the leader. */
   boolean heard;
 
   Session(long id, int timeoutMs) {
@@ -16,27 +16,26 @@ public final class Session {
     this.timeoutMs = timeoutMs;
   }
 
-  /** The session's number. */
   public long id() {
     return id;
   }
 
-  /** Its timeout in milliseconds, as negotiated by the connection that holds it. */
+  /** Returns the session timeout that the current connection negotiated. */
   public int timeoutMs() {
     return timeoutMs;
   }
 
-  /** When it expires unless there is a sign of life, on the monotonic clock. */
+  /** Returns the monotonic time at which the session expires unless it is touched. */
   public long deadlineMs() {
     return deadlineMs;
   }
 
-  /** Whether this server alone knows it. */
+  /** Returns whether this is a local session, known only to this server. */
   public boolean isLocal() {
     return local;
   }
 
-  /** Whether its end is decided, or it has ended. */
+  /** Returns whether the session is being closed or has been closed. */
   public boolean isClosing() {
     return closing;
   }

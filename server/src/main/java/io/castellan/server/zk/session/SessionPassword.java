@@ -3,12 +3,12 @@ package io.castellan.server.zk.session;
 import java.security.MessageDigest;
 
 /**
- * The password of a session, which every server can work out from the session's number, so that a
- * client can come back to any of them. It is an obstacle to accidents, not to attackers: who knows
- * the number knows the password.
+ * Derives a session's password from its id, so that any server can verify a reconnecting client.
+ * The password prevents accidents but not attacks, because anyone who knows the session id can
+ * compute it.
  */
 public final class SessionPassword {
-  /** How many bytes one has. */
+  /** The length of a password. */
   public static final int BYTES = 16;
 
   private static final long SECRET = 0xB3415C00L;
@@ -18,10 +18,11 @@ public final class SessionPassword {
 
   private SessionPassword() {}
 
-  /** The password of a session. */
+  /** Returns the password of a session. */
   public static byte[] of(long sessionId) {
     byte[] password = new byte[BYTES];
-    // The generator of java.util.Random, written out: the bytes are protocol, not chance.
+    // The algorithm of java.util.Random, inlined because these exact bytes are part of the
+    // protocol.
     long state = ((sessionId ^ SECRET) ^ MULTIPLIER) & STATE_MASK;
     for (int at = 0; at < BYTES; ) {
       state = (state * MULTIPLIER + ADDEND) & STATE_MASK;
@@ -34,7 +35,7 @@ public final class SessionPassword {
     return password;
   }
 
-  /** Whether a password is that of a session; there is no session 0. */
+  /** Returns whether the password belongs to the session. Session id 0 is never valid. */
   public static boolean isRight(long sessionId, byte[] password) {
     return sessionId != 0 && MessageDigest.isEqual(of(sessionId), password);
   }

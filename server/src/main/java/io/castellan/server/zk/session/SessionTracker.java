@@ -12,14 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which sessions are alive and when each expires. Owned by the ensemble lane of the server
- * that leads.
+ * Tracks live sessions and their expiry times. Owned by the ensemble lane. Only the leader expires
+ * global sessions, while each server expires its own local sessions.
  *
- * <p>Deadlines are rounded up to the next multiple of the tick, and sessions of one deadline expire
- * together. So most requests do not move their session at all, and a session lives up to a tick
- * longer than it asked for, as on a stock server.
- *
- * <p>Local sessions, which no other server knows, expire here whoever leads.
+ * <p>Deadlines are rounded up to the next tick, and sessions with the same deadline expire
+ * together. Most requests therefore do not move their session to another bucket, and a session may
+ * live up to one tick longer than its timeout, as in Apache ZooKeeper.
  */
 public final class SessionTracker {
   private final int tickMs;
@@ -30,14 +28,17 @@ public final class SessionTracker {
   private boolean collecting;
 
   /**
-   * @param tickMs what deadlines are rounded up to, in milliseconds
+   * Creates an empty tracker.
+   *
+   * @param tickMs the interval to which deadlines are rounded up
    */
   public SessionTracker(int tickMs) {
     this.tickMs = tickMs;
   }
 
   /**
-   * Start to track a session, with its full timeout before it. One that was local is so no more.
+   * Starts tracking a global session with its full timeout. If the session is already tracked as
+   * local, it becomes global.
    */
   public Session add(long id, int timeoutMs, long nowMs) {
     Session known = sessions.get(id);
@@ -51,7 +52,7 @@ public final class SessionTracker {
     return session;
   }
 
-  /** Start to track a session that only this server knows, with its full timeout before it. */
+  /** Starts tracking a local session with its full timeout. */
   public void addLocal(long id, int timeoutMs, long nowMs) {
     Session session = new Session(id, timeoutMs);
     session.local = true;
@@ -59,7 +60,7 @@ public final class SessionTracker {
     enter(session, deadline(session, nowMs));
   }
 
-  /** All servers are about to know a session that was local. */
+  /** Upgrades a local session to a global one. */
   public void setGlobal(Session session) {
     if (session.local) {
       leave(session);
@@ -71,10 +72,10 @@ public final class SessionTracker {
   }
 
   /**
-   * Track these sessions and no others, each with its full timeout before it, none of them closing:
-   * what another leader had decided and not committed is undone.
+   * Replaces all tracked sessions with the given ones, each with its full timeout and not closing.
+   * This undoes closes that a previous leader started but did not commit.
    *
-   * @param timeoutsMs the timeouts in milliseconds, by the sessions' numbers
+   * @param timeoutsMs the session timeouts by session id
    */
   public void restart(Map<Long, Integer> timeoutsMs, long nowMs) {
     sessions.clear();
@@ -84,12 +85,12 @@ public final class SessionTracker {
     timeoutsMs.forEach((id, timeoutMs) -> add(id, timeoutMs, nowMs));
   }
 
-  /** The session of this number, or null. */
+  /** Returns the session with the given id, or null. */
   public @Nullable Session find(long id) {
     return sessions.get(id);
   }
 
-  /** A sign of life. */
+  /** Renews the session's deadline after activity from its client. */
   public void touch(Session session, long nowMs) {
     if (collecting && !session.heard && !session.local) {
       session.heard = true;
@@ -103,15 +104,15 @@ public final class SessionTracker {
   }
 
   /**
-   * Whether signs of life are to be told to another server, the leader, which alone lets sessions
-   * expire.
+   * Sets whether touched sessions are recorded so that they can be reported to the leader, which
+   * alone expires global sessions.
    */
   public void collect(boolean collect) {
     takeHeard();
     collecting = collect;
   }
 
-  /** The sessions that gave a sign of life since the last call, and their timeouts. */
+  /** Returns the timeouts of the sessions touched since the last call, by session id. */
   public Map<Long, Integer> takeHeard() {
     Map<Long, Integer> taken = new HashMap<>();
     for (Session session : heard) {
@@ -122,17 +123,13 @@ public final class SessionTracker {
     return taken;
   }
 
-  /** A connection took the session up, and negotiated a timeout anew. */
+  /** Sets the timeout that a reconnecting client negotiated, and touches the session. */
   public void retime(Session session, int timeoutMs, long nowMs) {
     session.timeoutMs = timeoutMs;
     touch(session, nowMs);
   }
 
-  /**
-   * Give every session that much longer, rounded up to the tick.
-   *
-   * @param byMs milliseconds
-   */
+  /** Extends every session's deadline by the given time, rounded up to whole ticks. */
   public void postpone(long byMs) {
     long shiftMs = (byMs + tickMs - 1) / tickMs * tickMs;
     List<Set<Session>> buckets = new ArrayList<>(byDeadline.values());
@@ -146,7 +143,7 @@ public final class SessionTracker {
     }
   }
 
-  /** The end of a session is decided; it will not expire any more. */
+  /** Marks the session as closing, after which it cannot expire. */
   public void setClosing(Session session) {
     if (!session.closing) {
       session.closing = true;
@@ -154,7 +151,7 @@ public final class SessionTracker {
     }
   }
 
-  /** The session has ended. */
+  /** Stops tracking a closed session. */
   public void remove(long id) {
     Session session = sessions.remove(id);
     if (session != null) {
@@ -162,12 +159,14 @@ public final class SessionTracker {
     }
   }
 
-  /** The sessions whose time is over. They stay until they are set closing. */
+  /**
+   * Returns the expired global sessions. They are returned again until they are marked as closing.
+   */
   public List<Session> expired(long nowMs) {
     return expired(byDeadline, nowMs);
   }
 
-  /** The local sessions whose time is over. They stay until they are removed. */
+  /** Returns the expired local sessions. They are returned again until they are removed. */
   public List<Session> expiredLocal(long nowMs) {
     return expired(localByDeadline, nowMs);
   }
@@ -178,27 +177,29 @@ public final class SessionTracker {
     return expired;
   }
 
-  /** When the next session may expire, or {@link Long#MAX_VALUE}. */
+  /**
+   * Returns the earliest deadline of a global session, or {@link Long#MAX_VALUE} if there is none.
+   */
   public long nextDeadlineMs() {
     return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.firstKey();
   }
 
-  /** What deadlines are rounded up to, in milliseconds. */
+  /** Returns the interval to which deadlines are rounded up. */
   public int tickMs() {
     return tickMs;
   }
 
-  /** How many sessions only this server knows. */
+  /** Returns the number of local sessions. */
   public int localCount() {
     return localByDeadline.values().stream().mapToInt(Set::size).sum();
   }
 
-  /** How many sessions there are. */
+  /** Returns the number of tracked sessions. */
   public int count() {
     return sessions.size();
   }
 
-  /** The sessions that may expire, by deadline in milliseconds of the monotonic clock. */
+  /** Returns the global sessions that can expire, keyed by monotonic deadline in milliseconds. */
   public NavigableMap<Long, Set<Session>> byDeadline() {
     return Collections.unmodifiableNavigableMap(byDeadline);
   }

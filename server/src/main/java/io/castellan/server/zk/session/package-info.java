@@ -1,7 +1,7 @@
 /**
- * Sessions: their numbers, their passwords, and when they expire.
+ * ZooKeeper sessions: their ids, passwords and expiry.
  *
- * <p>Core: time comes in as an argument.
+ * <p>This package is pure logic; the current time is passed in as an argument.
  */
 @NullMarked
 package io.castellan.server.zk.session;

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes equal access control lists the same object: a tree has millions of nodes and a handful of
- * lists. Owned by the ensemble lane.
+ * Interns ACLs so that equal lists share one object, because a tree has millions of znodes but few
+ * distinct ACLs. Owned by the ensemble lane.
  *
- * <p>A list goes when the last node and the last image that hold it are gone; no count can be
- * wrong. The numbers that stand for lists in a snapshot are given out while it is written.
+ * <p>Entries are weak references, so an ACL is released with the last znode and image that use it,
+ * without reference counting. The ACL ids in a snapshot are assigned while the snapshot is written.
  */
 public final class AclTable {
   /**
-   * One list per hash code. A client can choose any number of lists with equal hash codes; these
-   * are not shared, which costs some memory, where a chain of them would cost quadratic time.
+   * Holds one ACL per hash code. A client can create any number of ACLs with the same hash code;
+   * not sharing them costs some memory, whereas chaining them would cost quadratic time.
    */
   private final Map<Integer, Entry> byHash = new HashMap<>();
 

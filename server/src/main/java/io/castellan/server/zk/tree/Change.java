@@ -1,23 +1,23 @@
 package io.castellan.server.zk.tree;
 
 /**
- * One thing that a transaction did to the tree.
+ * One change that a transaction made to the data tree.
  *
- * @param kind what was done
- * @param path to which node
- * @param node the node after the change; before it, if it was deleted
- * @param parent its parent after the change; the node itself where the parent has not changed
+ * @param kind the type of change
+ * @param path the path of the changed znode
+ * @param node the znode after the change, or before it if it was deleted
+ * @param parent the parent after the change, or the znode itself if the parent did not change
  */
 public record Change(Kind kind, String path, Znode node, Znode parent) {
-  /** What can be done to a node. */
+  /** The type of a znode change. */
   public enum Kind {
-    /** It was created. */
+    /** The znode was created. */
     CREATED,
-    /** It was deleted. */
+    /** The znode was deleted. */
     DELETED,
-    /** Its data was replaced. */
+    /** The znode's data was replaced. */
     DATA_SET,
-    /** Its access control list was replaced. */
+    /** The znode's ACL was replaced. */
     ACL_SET
   }
 }

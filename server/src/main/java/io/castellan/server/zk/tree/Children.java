@@ -7,22 +7,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of nodes by name: a hash array mapped trie (Bagwell, 2001), whose leaves are the
- * nodes themselves.
+ * The immutable set of a znode's children, keyed by name. It is a hash array mapped trie (Bagwell,
+ * 2001) whose leaves are the znodes.
  *
- * <p>A branch has a bit for each of 32 possible slots and an array with only the slots that are
- * taken. A slot holds a node, a deeper branch that distributes by the next five bits of the hash,
- * or, once the bits are used up, a {@link SameHash} of the nodes whose hashes are equal.
+ * <p>A branch has a bitmap of 32 slots and an array that holds only the occupied ones. A slot holds
+ * a znode, a deeper branch indexed by the next five hash bits, or, once all bits are used, a {@link
+ * SameHash} of znodes with equal hashes.
  */
 public final class Children {
-  /** No children. */
+  /** The empty set. */
   public static final Children NONE = new Children(0, 0, new Branch(0, new Object[0]));
 
   static final int BITS = 5;
   private static final int MASK = (1 << BITS) - 1;
   static final int HASH_BITS = 32;
 
-  /** Up to how many names are listed in the order in which a stock server would list them. */
+  /** Up to this many children are listed in the same order as in Apache ZooKeeper. */
   private static final int STOCK_ORDER_LIMIT = 96;
 
   private final int count;
@@ -35,12 +35,12 @@ public final class Children {
     this.root = root;
   }
 
-  /** A set of these nodes; of two with one name the later. */
+  /** Returns a set of the given znodes. If two have the same name, the later one wins. */
   static Children of(List<Znode> nodes) {
     return nodes.isEmpty() ? NONE : ChildrenBuilder.build(nodes);
   }
 
-  /** A set in this form. */
+  /** Returns a set backed by an already built trie. */
   static Children of(int count, Branch root) {
     int[] descendantCount = {0};
     root.forEach(child -> descendantCount[0] += subtreeSize(child));
@@ -51,22 +51,22 @@ public final class Children {
     return node == null ? 0 : 1 + node.children().descendantCount;
   }
 
-  /** How many children, grandchildren and so on there are. */
+  /** Returns the number of descendants at all depths. */
   int descendantCount() {
     return descendantCount;
   }
 
-  /** How many there are. */
+  /** Returns the number of children. */
   public int count() {
     return count;
   }
 
-  /** The child of this name, or null. */
+  /** Returns the child with the given name, or null. */
   public @Nullable Znode find(String name) {
     return find(name, 0, name.length());
   }
 
-  /** The child whose name is the part of {@code path} from an index until another, or null. */
+  /** Returns the child whose name is the given range of {@code path}, or null. */
   @Nullable Znode find(String path, int from, int until) {
     Object slot = slot(NodeName.hash(path, from, until));
     if (slot instanceof Znode node) {
@@ -83,7 +83,7 @@ public final class Children {
     return slot == null ? null : SameHash.find((SameHash) slot, wanted.nameBytes());
   }
 
-  /** The node or nodes whose names may have this hash, or null. */
+  /** Returns the znode or collision node in the slot for the hash, or null if the slot is empty. */
   private @Nullable Object slot(int hash) {
     Branch branch = root;
     for (int shift = 0; ; shift += BITS) {
@@ -103,7 +103,7 @@ public final class Children {
     return NodeName.same(one.nameBytes(), another.nameBytes());
   }
 
-  /** These children and {@code node}, which takes the place of one of the same name. */
+  /** Returns a copy with {@code node} added, replacing any child with the same name. */
   Children with(Znode node) {
     int hash = NodeName.hash(node.nameBytes());
     Znode replaced = findSameName(node, hash);
@@ -113,7 +113,7 @@ public final class Children {
         root.with(node, hash, 0));
   }
 
-  /** These children without the one of this node's name. */
+  /** Returns a copy without the child that has the given znode's name. */
   Children without(Znode node) {
     int hash = NodeName.hash(node.nameBytes());
     Znode removed = findSameName(node, hash);
@@ -126,14 +126,14 @@ public final class Children {
             count - 1, descendantCount - subtreeSize(removed), root.without(node, hash, 0));
   }
 
-  /** Visits each child, in an order that is the same for equal sets of names. */
+  /** Visits each child. Equal sets of names are visited in the same order. */
   public void forEach(Consumer<Znode> visitor) {
     root.forEach(visitor);
   }
 
   /**
-   * The names. Clients have come to see short lists in the order of the stock server's hash set,
-   * and some print them unsorted (the 3.4 shell does), so short lists are put into that order.
+   * Returns the child names. Short lists are put in the iteration order of Apache ZooKeeper's
+   * HashSet, because some clients, such as the 3.4 shell, print them unsorted.
    */
   public List<String> names() {
     List<Znode> nodes = new ArrayList<>(count);
@@ -151,14 +151,17 @@ public final class Children {
     return names;
   }
 
-  /** The encoded size of all names with their lengths; an estimate for names that are not ASCII. */
+  /**
+   * Returns the encoded size of all names including their length prefixes. The result is an
+   * estimate for non-ASCII names.
+   */
   public long nameListBytes() {
     long[] bytes = {0};
     forEach(child -> bytes[0] += Integer.BYTES + child.nameBytes().length);
     return bytes[0];
   }
 
-  /** The size to which {@code new HashSet<>(8)} has grown when it holds this many elements. */
+  /** Returns the capacity that {@code new HashSet<>(8)} has when it holds this many children. */
   private int stockCapacity() {
     int capacity = 8;
     while (count > capacity / 4 * 3) {
@@ -173,10 +176,10 @@ public final class Children {
   }
 
   /**
-   * A branch.
+   * An inner node of the trie.
    *
-   * @param bitmap which slots are taken
-   * @param slots those, in order
+   * @param bitmap has one bit set for each occupied slot
+   * @param slots the contents of the occupied slots, in bit order
    */
   record Branch(int bitmap, Object[] slots) {
     int index(int bit) {
@@ -216,7 +219,7 @@ public final class Children {
       return SameHash.with((SameHash) slot, node);
     }
 
-    /** Without a node whose name is here. */
+    /** Returns a copy without the given znode, whose name must be present. */
     Branch without(Znode gone, int hash, int shift) {
       int bit = 1 << (hash >>> shift & MASK);
       int index = index(bit);
@@ -238,14 +241,14 @@ public final class Children {
       }
       if (slot instanceof Branch deeper) {
         Branch left = deeper.without(gone, hash, shift);
-        // A branch with one node left is that node, so that equal sets have equal shapes.
+        // Collapse a branch with a single znode, so that equal sets have the same structure.
         return left.slots.length == 1 && left.slots[0] instanceof Znode last ? last : left;
       }
       SameHash left = SameHash.without((SameHash) slot, gone.nameBytes());
       return left != null && left.isSingle() ? left.node() : left;
     }
 
-    /** Recurses, but never deeper than a hash has bits. */
+    /** Visits each znode. The recursion depth is bounded by the number of hash bits. */
     void forEach(Consumer<Znode> visitor) {
       for (Object slot : slots) {
         if (slot instanceof Znode node) {

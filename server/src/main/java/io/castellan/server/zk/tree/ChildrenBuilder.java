@@ -3,9 +3,9 @@ package io.castellan.server.zk.tree;
 import java.util.List;
 
 /**
- * Makes the trie of many children at once: each branch in its final size, where adding them one by
- * one copies the branches on the way to each. Distributes by five bits of the hash at a time, from
- * one pair of arrays into another and back.
+ * Builds the trie for many children at once, allocating each branch at its final size instead of
+ * copying branches for every insertion. It radix-partitions the znodes by five hash bits at a time,
+ * alternating between two pairs of arrays.
  */
 final class ChildrenBuilder {
   private static final int SLOTS = 1 << Children.BITS;
@@ -28,9 +28,10 @@ final class ChildrenBuilder {
   }
 
   /**
-   * The branch of the nodes from {@code begin} until {@code end}, which are overwritten.
+   * Builds the branch for the znodes in the range from {@code begin} to {@code end}, overwriting
+   * that range.
    *
-   * @param shift how many bits of the hash the branches above have used
+   * @param shift the number of hash bits that the parent branches have used
    */
   private Children.Branch branch(
       Znode[] nodes,
@@ -60,7 +61,7 @@ final class ChildrenBuilder {
     int slotBegin = begin;
     int index = 0;
     for (int slot = 0; slot < SLOTS; slot++) {
-      int slotEnd = begin + next[slot]; // by now where the slot's nodes end
+      int slotEnd = begin + next[slot]; // next[slot] now marks the end of the slot
       if (slotEnd > slotBegin) {
         slots[index++] =
             slot(otherNodes, otherHashes, nodes, hashes, slotBegin, slotEnd, shift + Children.BITS);

@@ -6,9 +6,8 @@ import java.util.Collections;
 import java.util.Deque;
 
 /**
- * What the tree's digest was at every 128th transaction, of late: two servers that differ can be
- * told where they parted. Owned by the ensemble lane; while a server starts, by the thread that
- * starts it.
+ * Keeps the recent tree digests, sampled at every 128th zxid, so that an operator can find where
+ * two servers diverged. Owned by the ensemble lane, and by the starting thread during startup.
  */
 public final class DigestHistory {
   private static final int EVERY = 128;
@@ -16,12 +15,7 @@ public final class DigestHistory {
 
   private final Deque<Entry> entries = new ArrayDeque<>();
 
-  /**
-   * The digest at one transaction.
-   *
-   * @param zxid of the transaction
-   * @param digest of the tree after it
-   */
+  /** The tree digest after the transaction with the given zxid. */
   public record Entry(long zxid, long digest) {}
 
   void onApplied(long zxid, long digest) {
@@ -37,7 +31,7 @@ public final class DigestHistory {
     entries.clear();
   }
 
-  /** The entries, the oldest first. */
+  /** Returns the entries, oldest first. */
   public Collection<Entry> entries() {
     return Collections.unmodifiableCollection(entries);
   }

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Which ephemeral nodes each session owns, in the applied tree. Owned by the ensemble lane. */
+/**
+ * Indexes the ephemeral znodes of the applied tree by owning session. Owned by the ensemble lane.
+ */
 public final class Ephemerals {
   private final Map<Long, Set<String>> pathsBySession = new HashMap<>();
   private int count;
@@ -34,18 +36,18 @@ public final class Ephemerals {
     count = 0;
   }
 
-  /** The paths that a session owns, in no order. */
+  /** Returns the paths that a session owns, in no particular order. */
   public List<String> of(long sessionId) {
     Set<String> paths = pathsBySession.get(sessionId);
     return paths == null ? List.of() : new ArrayList<>(paths);
   }
 
-  /** All sessions that own something, with what they own. */
+  /** Returns the ephemeral paths of every session that has any. */
   public Map<Long, Set<String>> bySession() {
     return Collections.unmodifiableMap(pathsBySession);
   }
 
-  /** How many ephemeral nodes there are. */
+  /** Returns the number of ephemeral znodes. */
   public int count() {
     return count;
   }

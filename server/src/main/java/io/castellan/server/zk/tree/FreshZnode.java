@@ -1,9 +1,9 @@
 package io.castellan.server.zk.tree;
 
 /**
- * A node that is as it was created: it never had a child, its data and its list were never
- * replaced, and no session owns it. Most nodes of a large tree are such, and two numbers say of
- * them what takes eleven for a {@link FullZnode}.
+ * A compact representation of a persistent znode that has never had a child and whose data and ACL
+ * were never changed. Most znodes in a large tree qualify, and their whole stat follows from one
+ * zxid and one timestamp, compared with the eleven fields of a {@link FullZnode}.
  */
 final class FreshZnode extends Znode {
   private final long zxid;
@@ -81,7 +81,9 @@ final class FreshZnode extends Znode {
     return Children.NONE;
   }
 
-  /** Not kept: it is asked for when the node comes and when it goes. */
+  /**
+   * Computes the digest on demand, because it is needed only when the znode is added or removed.
+   */
   @Override
   int digest(String path, TreeRules rules) {
     return TreeDigest.of(path, edit(), rules);

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.tree;
 
-/** A node with properties of its own, or with children. */
+/** A znode that stores all stat fields and its children. */
 final class FullZnode extends Znode {
   private final Children children;
   private final NodeKind kind;
@@ -47,7 +47,7 @@ final class FullZnode extends Znode {
     this.digest = from.digest;
   }
 
-  /** This node with other children; its own properties and its digest stay. */
+  /** Returns a copy with different children but the same stat and digest. */
   FullZnode withChildren(Children children) {
     return new FullZnode(this, children);
   }
@@ -107,7 +107,10 @@ final class FullZnode extends Znode {
     return children;
   }
 
-  /** Kept: a parent's changes with each of its children. */
+  /**
+   * Returns the stored digest. It is cached because a parent's digest is needed whenever a child is
+   * created or deleted.
+   */
   @Override
   int digest(String path, TreeRules rules) {
     return digest;

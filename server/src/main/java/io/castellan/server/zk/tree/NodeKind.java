@@ -1,20 +1,23 @@
 package io.castellan.server.zk.tree;
 
-/** What decides when a node goes by itself; it is read from the node's stored owner. */
+/**
+ * The type of a znode, which determines when it is deleted automatically. It is encoded in the
+ * stored ephemeralOwner field.
+ */
 public enum NodeKind {
-  /** Never. */
+  /** Never deleted automatically. */
   PERSISTENT,
-  /** When the session that owns it closes. */
+  /** Deleted when its session closes. */
   EPHEMERAL,
-  /** Some time after its last child has gone. */
+  /** Deleted some time after its last child is deleted. */
   CONTAINER,
-  /** When it has had neither children nor a change for its time to live. */
+  /** Deleted when it has no children and has not been modified within its time to live. */
   TTL;
 
-  /** The stored owner of a container. */
+  /** The stored ephemeralOwner value of a container znode. */
   public static final long CONTAINER_OWNER = Long.MIN_VALUE;
 
-  /** The longest time to live, in milliseconds. */
+  /** The maximum time to live. */
   public static final long MAX_TTL_MS = (1L << 40) - 1;
 
   private static final int TOP_BYTE_SHIFT = 56;
@@ -22,7 +25,7 @@ public enum NodeKind {
   private static final long EXTENDED = 0xff;
   private static final long TTL_FEATURE = 0;
 
-  /** The kind of a node with this stored owner. */
+  /** Returns the type that a stored ephemeralOwner value encodes. */
   public static NodeKind of(long owner, TreeRules rules) {
     if (owner == 0) {
       return PERSISTENT;
@@ -36,12 +39,14 @@ public enum NodeKind {
     return EPHEMERAL;
   }
 
-  /** The stored owner of a node with this time to live. */
+  /** Returns the stored ephemeralOwner value that encodes the given time to live. */
   public static long ttlOwner(long ttlMs) {
     return EXTENDED << TOP_BYTE_SHIFT | ttlMs;
   }
 
-  /** The time to live of a {@link #TTL} node with this stored owner, in milliseconds. */
+  /**
+   * Returns the time to live encoded in the stored ephemeralOwner value of a {@link #TTL} znode.
+   */
   public static long ttlMs(long owner) {
     return owner & MAX_TTL_MS;
   }

@@ -4,19 +4,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Names of nodes as a tree of millions keeps them: one array each instead of a string and its
- * array.
+ * Encodes znode names as bare byte arrays, which saves one String object per znode.
  *
- * <p>A name of ASCII characters is its bytes. Any other is {@link #WIDE}, which no ASCII name
- * holds, and two bytes for each UTF-16 code unit: every string comes back as it was, even one that
- * is no text, which a snapshot may bring.
+ * <p>An ASCII name is stored as its bytes. Any other name is stored as the marker {@link #WIDE},
+ * which is not an ASCII byte, followed by two bytes per UTF-16 code unit. Every string round-trips,
+ * even one with unpaired surrogates, which a snapshot may contain.
  */
 final class NodeName {
   private static final byte WIDE = -1;
 
   private NodeName() {}
 
-  /** The name that stands in a path from an index until another. */
+  /** Encodes the name in the given range of a path. */
   static byte[] of(String path, int from, int until) {
     byte[] name = new byte[until - from];
     for (int i = from; i < until; i++) {
@@ -39,7 +38,7 @@ final class NodeName {
     return name;
   }
 
-  /** The name as a string. */
+  /** Decodes an encoded name. */
   static String text(byte[] name) {
     if (!isWide(name)) {
       return new String(name, StandardCharsets.ISO_8859_1);
@@ -51,7 +50,7 @@ final class NodeName {
     return new String(text);
   }
 
-  /** The hash code of the name as a string. */
+  /** Returns the {@code String.hashCode()} of the decoded name. */
   static int hash(byte[] name) {
     int hash = 0;
     if (isWide(name)) {
@@ -66,7 +65,10 @@ final class NodeName {
     return hash;
   }
 
-  /** The hash that the part of a path would have as a string of its own. */
+  /**
+   * Returns the {@code String.hashCode()} of the given range of a path, without allocating a
+   * substring.
+   */
   static int hash(String path, int from, int until) {
     int hash = 0;
     for (int i = from; i < until; i++) {
@@ -75,12 +77,12 @@ final class NodeName {
     return hash;
   }
 
-  /** Whether two names are the same. */
+  /** Returns whether two encoded names are equal. */
   static boolean same(byte[] name, byte[] other) {
     return Arrays.equals(name, other);
   }
 
-  /** Whether a name is what stands in a path from an index until another. */
+  /** Returns whether an encoded name equals the given range of a path. */
   static boolean matches(byte[] name, String path, int from, int until) {
     if (isWide(name)) {
       return Arrays.equals(name, of(path, from, until));

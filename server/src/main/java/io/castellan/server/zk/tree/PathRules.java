@@ -1,13 +1,13 @@
 package io.castellan.server.zk.tree;
 
-/** Which texts are paths. */
+/** Validates znode paths. */
 public final class PathRules {
   private PathRules() {}
 
   /**
-   * Whether a text may be the path of a node: it starts with a slash and does not end with one
-   * (except the root), has no empty part, no part {@code .} or {@code ..}, and none of the
-   * characters that a terminal or an XML file could not show.
+   * Returns whether the string is a valid znode path. A valid path starts with a slash, does not
+   * end with one unless it is the root, and has no empty, {@code .} or {@code ..} segment and none
+   * of the control or non-printable characters that ZooKeeper forbids.
    */
   public static boolean isValid(String path) {
     int length = path.length();
@@ -36,7 +36,7 @@ public final class PathRules {
     return true;
   }
 
-  /** Whether a path names one of the nodes that may not be deleted. */
+  /** Returns whether the path is one of the system znodes, which cannot be deleted. */
   public static boolean isReserved(String path) {
     return path.equals(TreeImage.ROOT)
         || path.equals(TreeImage.ZOOKEEPER)

@@ -9,23 +9,30 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the nodes of a quota say: {@code count=3,bytes=12}, behind which hard limits may stand as
- * {@code =;byteHardLimit=20;countHardLimit=4} (ZOOKEEPER-3301: releases before 3.7 stop reading at
- * the lone {@code =}). An amount that is not there is -1.
+ * The contents of a quota's limits or stats znode, like Apache ZooKeeper's {@code StatsTrack}:
+ * {@code count=3,bytes=12}, optionally followed by hard limits such as {@code
+ * =;byteHardLimit=20;countHardLimit=4}. Releases before 3.7 stop parsing at the lone {@code =}
+ * (ZOOKEEPER-3301). A missing value is -1.
  *
- * @param amounts by their names
+ * @param amounts the values by name
  */
 record QuotaText(SortedMap<String, Long> amounts) {
   private static final String COUNT = "count";
   private static final String BYTES = "bytes";
   private static final long NONE = -1;
 
-  /** Every write under a quota parses its znodes. All four amounts take less than half of this. */
+  /**
+   * Limit on the parsed length, because every write under a quota parses its znodes. All four
+   * values fit in less than half of it.
+   */
   private static final int MAX_BYTES = 512;
 
   private static final Pattern SEPARATORS = Pattern.compile("[,;]+");
 
-  /** A number that cannot be read, as operators write them by hand, is as good as none. */
+  /**
+   * Parses a quota znode's data. Operators may edit it by hand, so an invalid number is treated as
+   * missing.
+   */
   static QuotaText parse(byte @Nullable [] data) {
     TreeMap<String, Long> amounts = new TreeMap<>();
     if (data != null && data.length > 0) {
@@ -73,7 +80,7 @@ record QuotaText(SortedMap<String, Long> amounts) {
     return amounts.getOrDefault(name, NONE);
   }
 
-  /** The same with other amounts of nodes and bytes. */
+  /** Returns a copy with the given deltas added to the znode count and the byte count. */
   QuotaText plus(long countStep, long bytesStep) {
     TreeMap<String, Long> after = new TreeMap<>(amounts);
     after.put(COUNT, count() + countStep);

@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * What quotas allow and what is used of them, by top-level node. Of several quotas beneath one, the
- * first in the order of their paths is told of, for one is what there usually is.
+ * The quota limits and usage of each top-level znode (namespace), for metrics. A namespace usually
+ * has one quota; if it has several, only the first one visited is reported.
  */
 public final class QuotaTotals {
   private final Map<String, QuotaUse> byName = new TreeMap<>();
@@ -14,9 +14,9 @@ public final class QuotaTotals {
   private QuotaTotals() {}
 
   /**
-   * Walks through the quotas of a tree, which are few.
+   * Collects the totals by walking the quota subtree, which is small.
    *
-   * @param maxNames how many top-level nodes are told of, at most
+   * @param maxNames the maximum number of namespaces to report
    */
   public static QuotaTotals of(TreeImage image, int maxNames) {
     QuotaTotals totals = new QuotaTotals();
@@ -41,12 +41,12 @@ public final class QuotaTotals {
     }
   }
 
-  /** How many nodes there may be. */
+  /** Returns the znode count limit of each namespace that has one. */
   public Map<String, Number> countLimits() {
     return limits(QuotaUse::count);
   }
 
-  /** How long their data may be, in bytes. */
+  /** Returns the byte limit of each namespace that has one. */
   public Map<String, Number> bytesLimits() {
     return limits(QuotaUse::bytes);
   }
@@ -62,12 +62,12 @@ public final class QuotaTotals {
     return limits;
   }
 
-  /** How many nodes there are. */
+  /** Returns the znode count of each namespace. */
   public Map<String, Number> countUsed() {
     return used(QuotaUse::count);
   }
 
-  /** How long their data are, in bytes. */
+  /** Returns the data size in bytes of each namespace. */
   public Map<String, Number> bytesUsed() {
     return used(QuotaUse::bytes);
   }

@@ -3,43 +3,48 @@ package io.castellan.server.zk.tree;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A quota and what is used of it.
+ * The limits and current usage of one quota.
  *
- * @param prefix the path that it is on
- * @param count how many nodes there are at and below it
- * @param bytes how long their data are together
+ * @param prefix the path on which the quota is set
+ * @param count the limit and usage for the number of znodes in the subtree
+ * @param bytes the limit and usage for the total data size of the subtree
  */
 public record QuotaUse(String prefix, Amount count, Amount bytes) {
   /**
-   * A limit and what is used of it.
+   * One limit with its current usage.
    *
-   * @param soft the limit that is complained of, -1 for none
-   * @param hard the limit that is enforced, which then counts alone, -1 for none
+   * @param soft the limit above which a warning is logged, or -1 for none
+   * @param hard the enforced limit, which overrides the soft limit, or -1 for none
    */
   public record Amount(long used, long soft, long hard) {
-    /** Whether there is a limit. */
+    /** Returns whether a soft or hard limit is set. */
     public boolean isLimited() {
       return soft > -1 || hard > -1;
     }
 
-    /** Whether the limit is a hard one. */
+    /** Returns whether a hard limit is set. */
     public boolean isHard() {
       return hard > -1;
     }
 
-    /** The limit that counts. */
+    /** Returns the hard limit if it is set, and the soft limit otherwise. */
     public long limit() {
       return isHard() ? hard : soft;
     }
   }
 
-  /** The quota that a path lies under, or null: none, or one whose nodes are not all there. */
+  /**
+   * Returns the quota that applies to a path, or null if there is none or its limits or stats znode
+   * is missing.
+   */
   public static @Nullable QuotaUse of(TreeImage image, String path) {
     String prefix = Quotas.nearest(image, path);
     return prefix == null ? null : at(image, prefix);
   }
 
-  /** The quota that lies on this very path, or null likewise. */
+  /**
+   * Returns the quota set on exactly this path, or null if its limits or stats znode is missing.
+   */
   static @Nullable QuotaUse at(TreeImage image, String prefix) {
     Znode limits = image.find(Quotas.limitsPath(prefix));
     Znode stats = image.find(Quotas.statsPath(prefix));

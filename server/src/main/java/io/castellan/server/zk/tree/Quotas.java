@@ -4,12 +4,12 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the counts of quotas: {@code /zookeeper/quota<path>/zookeeper_stats} holds how many nodes
- * and how many bytes of data are at and below {@code <path>}.
+ * Maintains quota usage: {@code /zookeeper/quota<path>/zookeeper_stats} holds the number of znodes
+ * and data bytes in the subtree at {@code <path>}.
  *
- * <p>The counts are kept by every server for itself, without a transaction and without a trace in
- * the node's properties; nothing beneath {@code /zookeeper} is in the digest. A tree without quotas
- * pays one look-up for a change.
+ * <p>Each server updates these znodes locally, without a transaction and without changing their
+ * stat. Nothing under {@code /zookeeper} is part of the tree digest. In a tree without quotas, a
+ * change costs one extra lookup.
  */
 final class Quotas {
   private static final String LIMITS = "zookeeper_limits";
@@ -17,17 +17,17 @@ final class Quotas {
 
   private Quotas() {}
 
-  /** Whether a node beneath the room of quotas says how much there may be. */
+  /** Returns whether a znode under {@code /zookeeper/quota} is a limits znode. */
   static boolean isLimits(Znode node) {
     return node.name().equals(LIMITS);
   }
 
-  /** The node that says how much there may be. */
+  /** Returns the path of the znode that holds a quota's limits. */
   static String limitsPath(String prefix) {
     return TreeImage.QUOTA + prefix + "/" + LIMITS;
   }
 
-  /** The node that says how much there is. */
+  /** Returns the path of the znode that holds a quota's usage. */
   static String statsPath(String prefix) {
     return TreeImage.QUOTA + prefix + "/" + STATS;
   }
@@ -37,7 +37,7 @@ final class Quotas {
     return isStats(path) ? recount(counted, prefixOf(path)) : counted;
   }
 
-  /** How many znodes {@link #afterCreate} visits for this path. */
+  /** Returns the number of znodes that {@link #afterCreate} visits for this path. */
   static int recountCost(TreeImage image, String path) {
     Znode top = isStats(path) ? image.find(prefixOf(path)) : null;
     return top == null ? 0 : top.children().descendantCount();
@@ -55,7 +55,10 @@ final class Quotas {
     return bytesStep == 0 ? image : count(image, path, 0, bytesStep);
   }
 
-  /** Counts all quotas anew: after a snapshot was read, whose counts may be of another moment. */
+  /**
+   * Recomputes the usage of all quotas. Called after loading a snapshot, whose stored usage may be
+   * out of date.
+   */
   static TreeImage recountAll(TreeImage image) {
     Znode quota = image.find(TreeImage.QUOTA);
     if (quota == null || quota.children().count() == 0) {
@@ -82,7 +85,10 @@ final class Quotas {
     return set(image, prefix, QuotaText.parse(stats.data()).plus(countStep, bytesStep));
   }
 
-  /** The path of the quota that lies nearest above a path. A quota on the root never acts. */
+  /**
+   * Returns the longest prefix of the path that has a quota, or null. A quota on the root is
+   * ignored.
+   */
   static @Nullable String nearest(TreeImage image, String path) {
     Znode node = image.find(TreeImage.QUOTA);
     if (node == null || node.children().count() == 0) {
@@ -105,7 +111,7 @@ final class Quotas {
     return nearest;
   }
 
-  /** The path that a quota is on whose limits or stats node this is. */
+  /** Returns the path that a limits or stats znode applies to. */
   private static String prefixOf(String nodePath) {
     return nodePath.substring(TreeImage.QUOTA.length(), nodePath.lastIndexOf('/'));
   }

@@ -5,17 +5,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes whose names have the same hash: an immutable AVL tree in the order of the names, so that
- * every operation on n of them takes the logarithm of n.
+ * An immutable AVL tree of znodes whose names have the same hash code, ordered by name so that
+ * every operation takes logarithmic time.
  *
- * <p>Anybody can make as many names of one hash code as he likes ("Aa" and "BB" have the same, and
- * so have all words of these two), and a plain list of them would take a server's lane for itself.
- * Against that an order needs no secret, which a seeded hash does.
+ * <p>A client can create any number of colliding names (all equal-length concatenations of "Aa" and
+ * "BB" collide), and a plain list of them would monopolize the ensemble lane. Unlike a seeded hash,
+ * an ordered tree needs no secret.
  *
- * @param node the one in the middle
- * @param left those with lesser names
- * @param right those with greater names
- * @param height one more than that of the higher side
+ * @param node the znode at this position of the tree
+ * @param left the subtree with smaller names
+ * @param right the subtree with greater names
+ * @param height one more than the height of the taller subtree
  */
 record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, int height) {
 
@@ -23,7 +23,7 @@ record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, i
     return new SameHash(node, null, null, 1);
   }
 
-  /** The node of this name, or null. */
+  /** Returns the znode with the given name, or null. */
   static @Nullable Znode find(@Nullable SameHash nodes, byte[] name) {
     SameHash at = nodes;
     while (at != null) {
@@ -36,7 +36,7 @@ record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, i
     return null;
   }
 
-  /** These and {@code added}, which takes the place of one of the same name. */
+  /** Returns a copy with {@code added} inserted, replacing any znode with the same name. */
   static SameHash with(@Nullable SameHash nodes, Znode added) {
     if (nodes == null) {
       return of(added);
@@ -50,7 +50,7 @@ record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, i
         : balanced(nodes.node, nodes.left, with(nodes.right, added));
   }
 
-  /** These without the one of this name; null when nothing is left. */
+  /** Returns a copy without the named znode, or null if that leaves the tree empty. */
   static @Nullable SameHash without(@Nullable SameHash nodes, byte[] name) {
     if (nodes == null) {
       return null;
@@ -67,12 +67,12 @@ record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, i
     return balanced(next, nodes.left, without(nodes.right, next.nameBytes()));
   }
 
-  /** Whether there is one node only. */
+  /** Returns whether the tree holds exactly one znode. */
   boolean isSingle() {
     return height == 1;
   }
 
-  /** Visits the nodes in the order of their names. */
+  /** Visits the znodes in name order. */
   void forEach(Consumer<Znode> visitor) {
     if (left != null) {
       left.forEach(visitor);
@@ -91,7 +91,7 @@ record SameHash(Znode node, @Nullable SameHash left, @Nullable SameHash right, i
     return at.node;
   }
 
-  /** Puts together two sides whose heights differ by two at most. */
+  /** Joins two subtrees whose heights differ by at most two, rotating to restore the balance. */
   private static SameHash balanced(Znode node, @Nullable SameHash left, @Nullable SameHash right) {
     int lean = height(left) - height(right);
     if (lean > 1 && left != null) {

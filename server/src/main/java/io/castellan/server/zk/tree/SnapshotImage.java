@@ -3,10 +3,10 @@ package io.castellan.server.zk.tree;
 import java.util.Map;
 
 /**
- * The state of a server at one zxid, for a snapshot. Immutable.
+ * The immutable state of a server at one zxid, from which a snapshot is written.
  *
- * @param zxid the last transaction in it
- * @param sessions the sessions and their timeouts in milliseconds
- * @param tree the tree
+ * @param zxid the last transaction that the state includes
+ * @param sessions the session timeouts in milliseconds, by session id
+ * @param tree the data tree
  */
 public record SnapshotImage(long zxid, Map<Long, Integer> sessions, TreeImage tree) {}

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32;
 
 /**
- * The digest over the tree by which servers find out that their trees differ (ZOOKEEPER-3114): the
- * sum, modulo 2 to the 64, of one CRC-32 for each node.
+ * Computes the data tree digest with which servers detect that their trees have diverged
+ * (ZOOKEEPER-3114). The digest is the sum, modulo 2^64, of one CRC-32 per znode.
  */
 final class TreeDigest {
   private static final int STAT_BYTES = 60;
@@ -15,10 +15,10 @@ final class TreeDigest {
   private TreeDigest() {}
 
   /**
-   * The digest of one node, as an unsigned int. Nodes beneath {@code /zookeeper} count 0: each
-   * server keeps its own configuration and quota counts there. 0 also when no digest is kept.
+   * Returns the digest of one znode as an unsigned int. It is 0 if digests are disabled, and for
+   * znodes under {@code /zookeeper}, where each server keeps its own configuration and quota usage.
    *
-   * @param path where the node is; the root's counts as empty
+   * @param path the znode's path; the root's path is hashed as the empty string
    */
   static int of(String path, Znode.Draft node, TreeRules rules) {
     if (!rules.digesting() || path.startsWith(NOT_COUNTED)) {
@@ -31,7 +31,7 @@ final class TreeDigest {
     if (node.data != null) {
       crc.update(node.data);
     }
-    // Not the order of the stored stat: pzxid stands behind mzxid here.
+    // The field order differs from the stored stat: here pzxid follows mzxid.
     byte[] stat =
         ByteBuffer.allocate(STAT_BYTES)
             .putLong(node.czxid)

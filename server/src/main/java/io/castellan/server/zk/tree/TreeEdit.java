@@ -7,52 +7,52 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads from one image to the next, change by change. Used by one thread, for one transaction;
- * forgetting it undoes everything.
+ * Applies the changes of one transaction to a tree image, producing the next image. Used by a
+ * single thread; discarding the editor rolls everything back.
  *
- * <p>No method checks what a client may do: that was decided when the transaction was planned. A
- * change that is in the tree already (a log is replayed over a snapshot that was taken while it was
- * written) does nothing, except that it still lifts the parent's counters to what they were.
+ * <p>No method checks permissions, because that happened when the transaction was prepared. When
+ * the log is replayed over a fuzzy snapshot, a change may already be in the tree. It is then
+ * skipped, except that the parent's cversion and pzxid are still advanced.
  */
 public final class TreeEdit {
   private TreeImage image;
   private long recountedNodes;
   private final List<Change> changes = new ArrayList<>(1);
 
-  /** Starts at an image. */
+  /** Creates an editor that starts from the given image. */
   public TreeEdit(TreeImage image) {
     this.image = image;
   }
 
   /**
-   * What a transaction has led to.
+   * The result of a transaction.
    *
-   * @param image the tree after it
-   * @param changes what it did, in order
+   * @param image the tree after the transaction
+   * @param changes the changes that it made, in order
    */
   public record Done(TreeImage image, List<Change> changes) {}
 
-  /** The tree as it is by now. */
+  /** Returns the tree with all changes made so far. */
   public TreeImage image() {
     return image;
   }
 
-  /** How many znodes were visited so far to compute the usage of new quotas. */
+  /** Returns the number of znodes visited so far to compute the usage of new quotas. */
   public long recountedNodes() {
     return recountedNodes;
   }
 
-  /** The end of the transaction. */
+  /** Returns the resulting image and changes. */
   public Done done() {
     return new Done(image, changes);
   }
 
   /**
-   * Creates a node.
+   * Creates a znode.
    *
-   * @param owner the stored owner: 0, a session, or what marks a container or a time to live
-   * @param parentCversion the parent's stored cversion after this
-   * @return false when the parent is missing or the node is there already
+   * @param owner the stored ephemeralOwner: 0, a session id, or a container or TTL marker
+   * @param parentCversion the parent's stored cversion after the create
+   * @return false if the parent is missing or the znode already exists
    */
   public boolean create(
       String path,
@@ -85,9 +85,9 @@ public final class TreeEdit {
     Znode node = done(draft, path);
     Znode.Draft parentDraft = parent.edit();
     parentDraft.children = parent.children().with(node);
-    // In a replay the parent may be younger than this transaction: its counters never go back. Nor
-    // do they go on where the counter of children has overflowed, as in stock: from there on each
-    // sequential node is asked to take the same number.
+    // During replay the parent may be newer than this transaction, and its counters must not go
+    // back. As in Apache ZooKeeper, they also stop advancing once cversion overflows, so every
+    // later sequential znode is given the same number.
     if (parentCversion > parent.cversion()) {
       parentDraft.cversion = parentCversion;
       parentDraft.pzxid = zxid;
@@ -107,9 +107,9 @@ public final class TreeEdit {
   }
 
   /**
-   * Deletes a node, which has no children.
+   * Deletes a znode, which must have no children.
    *
-   * @return false when the node is missing
+   * @return false if the znode does not exist
    */
   public boolean delete(String path, long zxid) {
     String parentPath = TreeImage.parentOf(path);
@@ -144,10 +144,10 @@ public final class TreeEdit {
   }
 
   /**
-   * Replaces a node's data.
+   * Replaces a znode's data.
    *
    * @param version the new version
-   * @return false when the node is missing
+   * @return false if the znode does not exist
    */
   public boolean setData(String path, byte @Nullable [] data, int version, long zxid, long timeMs) {
     Znode[] chain = image.chain(path);
@@ -168,10 +168,10 @@ public final class TreeEdit {
   }
 
   /**
-   * Replaces a node's access control list; no other property changes.
+   * Replaces a znode's ACL. Only aversion changes in its stat.
    *
    * @param aversion the new aversion
-   * @return false when the node is missing
+   * @return false if the znode does not exist
    */
   public boolean setAcl(String path, List<Acl> acl, int aversion) {
     Znode[] chain = image.chain(path);
@@ -188,7 +188,7 @@ public final class TreeEdit {
     return true;
   }
 
-  /** Puts a node with all its properties in place, as a snapshot has it. Its parent is there. */
+  /** Inserts a znode from a snapshot with its complete stat. Its parent must already exist. */
   void put(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     if (path.length() <= 1) {
       Znode.Draft draft = image.root().edit();
@@ -202,7 +202,8 @@ public final class TreeEdit {
     String parentPath = TreeImage.parentOf(path);
     Znode[] chain = image.chain(parentPath);
     if (chain == null) {
-      throw new IllegalArgumentException("znode: " + path + " (expected: its parent before it)");
+      throw new IllegalArgumentException(
+          "Cannot load znode " + path + " because its parent has not been loaded");
     }
     Znode parent = chain[chain.length - 1];
     Znode.Draft draft = Znode.draft(NodeName.of(path, path.lastIndexOf('/') + 1, path.length()));
@@ -219,7 +220,10 @@ public final class TreeEdit {
         node);
   }
 
-  /** Puts a node's data in place without a trace in its properties or the digest. */
+  /**
+   * Replaces a znode's data without changing its version, zxids or times. Used for znodes that the
+   * digest excludes.
+   */
   void setSilently(String path, byte[] data) {
     Znode[] chain = image.chain(path);
     if (chain != null) {
@@ -230,14 +234,17 @@ public final class TreeEdit {
     }
   }
 
-  /** Makes a reserved node if it is missing. */
+  /** Creates a system znode if it does not exist. */
   void reserve(String path, List<Acl> acl, int aversion) {
     if (image.find(path) == null) {
       put(path, TreeImage.NO_DATA, acl, new StatPersisted(0, 0, 0, 0, 0, 0, aversion, 0, 0));
     }
   }
 
-  /** The child was created already: by a later snapshot, so that its parent may be younger too. */
+  /**
+   * Advances the parent's cversion and pzxid for a child that a fuzzy snapshot already contains,
+   * unless the parent is newer.
+   */
   private void liftParent(Znode[] chain, String parentPath, int parentCversion, long zxid) {
     Znode parent = chain[chain.length - 1];
     if (parentCversion > parent.cversion()) {
@@ -286,11 +293,13 @@ public final class TreeEdit {
             image.pathAndDataBytes() + (long) countStep * (path.length() + node.dataBytes()));
   }
 
-  /** The root of a tree in which the last node of the chain is another. */
+  /**
+   * Replaces the last znode of the chain by copying all of its ancestors, and returns the new root.
+   */
   private static Znode upward(Znode[] chain, Znode newLast) {
     Znode node = newLast;
     for (int i = chain.length - 2; i >= 0; i--) {
-      FullZnode parent = (FullZnode) chain[i]; // as it has a child
+      FullZnode parent = (FullZnode) chain[i]; // a znode with a child is always a FullZnode
       node = parent.withChildren(parent.children().with(node));
     }
     return node;

@@ -13,27 +13,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole tree at one moment. Immutable; may be read by any thread.
+ * An immutable version of the whole data tree, which any thread may read.
  *
- * <p>The next image is made by a {@link TreeEdit}.
+ * <p>A {@link TreeEdit} produces the next version.
  */
 public final class TreeImage {
-  /** The nodes that every tree has and nobody may delete. */
+  /** The root path. This and the next three znodes exist in every tree and cannot be deleted. */
   public static final String ROOT = "/";
 
-  /** The room of the server's own nodes. */
+  /** The parent of the server's system znodes. */
   public static final String ZOOKEEPER = "/zookeeper";
 
-  /** The room of quotas. */
+  /** The parent of all quota znodes. */
   public static final String QUOTA = "/zookeeper/quota";
 
-  /** The ensemble's configuration. */
+  /** The znode that holds the ensemble's dynamic configuration. */
   public static final String CONFIG = "/zookeeper/config";
 
-  /** A stock server sets the list of this node "to version -1", which it takes literally. */
+  /**
+   * Apache ZooKeeper sets the config znode's ACL with version -1, which is then stored as its
+   * aversion.
+   */
   private static final int CONFIG_AVERSION = -1;
 
-  /** What the reserved nodes hold: nothing, which is not the same as null. */
+  /** The data of the system znodes, which is empty but not null. */
   static final byte[] NO_DATA = {};
 
   private final Znode root;
@@ -50,16 +53,12 @@ public final class TreeImage {
     this.pathAndDataBytes = pathAndDataBytes;
   }
 
-  /**
-   * The tree of a new server: the root and the reserved nodes.
-   *
-   * @param rules how its nodes are read and summed up
-   */
+  /** Returns the tree of a new server, which has only the root and the system znodes. */
   public static TreeImage empty(TreeRules rules) {
     return withReservedNodes(bare(rules));
   }
 
-  /** A root and nothing else: what a snapshot is read into. */
+  /** Returns a tree that has only the root. */
   static TreeImage bare(TreeRules rules) {
     Znode.Draft draft = Znode.draft(NodeName.of("", 0, 0));
     draft.data = NO_DATA;
@@ -69,8 +68,8 @@ public final class TreeImage {
   }
 
   /**
-   * An image with the reserved nodes that a tree written by an older release lacks ({@code
-   * /zookeeper/config} is there since 3.5).
+   * Adds the system znodes that a tree written by an older release lacks. For example, {@code
+   * /zookeeper/config} was added in 3.5.
    */
   static TreeImage withReservedNodes(TreeImage image) {
     TreeEdit edit = new TreeEdit(image);
@@ -80,36 +79,34 @@ public final class TreeImage {
     return edit.done().image();
   }
 
-  /** The root. */
   public Znode root() {
     return root;
   }
 
-  /** The digest over all nodes; 0 when digests are switched off. */
+  /** Returns the tree digest, or 0 if digests are disabled. */
   public long digest() {
     return digest;
   }
 
-  /** How its nodes are read and summed up. */
   public TreeRules rules() {
     return rules;
   }
 
-  /** How many nodes there are, the root and the reserved ones included. */
+  /** Returns the number of znodes, including the root and the system znodes. */
   public int count() {
     return count;
   }
 
-  /** The sum of the lengths of all paths, in characters, and of all data, in bytes. */
+  /** Returns the total length of all paths in characters plus all data in bytes. */
   public long pathAndDataBytes() {
     return pathAndDataBytes;
   }
 
-  /** The node at a path, or null. Any text may be asked for; one that is no path finds nothing. */
+  /** Returns the znode at the path, or null if it does not exist or the path is invalid. */
   public @Nullable Znode find(String path) {
     int length = path.length();
     if (length == 0) {
-      return root; // the root's other name, as in the stock server
+      return root; // Apache ZooKeeper also accepts "" for the root
     }
     if (path.charAt(0) != '/') {
       return null;
@@ -130,7 +127,7 @@ public final class TreeImage {
     }
   }
 
-  /** The nodes from the root to the one at {@code path}, or null when there is no such node. */
+  /** Returns the znodes from the root down to {@code path}, or null if the path does not exist. */
   Znode @Nullable [] chain(String path) {
     if (path.length() <= 1) {
       return new Znode[] {root};
@@ -152,14 +149,14 @@ public final class TreeImage {
   }
 
   /**
-   * Visits every node with its path, parents before their children. The root's path is given as
-   * {@code ""}, as snapshots have it.
+   * Visits every znode with its path, parents before children. The root's path is {@code ""}, as in
+   * snapshots.
    */
   public void forEach(BiConsumer<String, Znode> visitor) {
     forEachFrom("", root, visitor);
   }
 
-  /** The same nodes, paths and order as {@link #forEach} has, for whoever takes them by and by. */
+  /** Returns an iterator over the same paths and znodes as {@link #forEach}, in the same order. */
   public Iterator<Map.Entry<String, Znode>> walk() {
     return new Walk(root);
   }
@@ -205,12 +202,12 @@ public final class TreeImage {
     }
   }
 
-  /** Visits every node, for those who need no paths. */
+  /** Visits every znode without building its path. */
   public void forEachNode(Consumer<Znode> visitor) {
     forEachNodeFrom(root, visitor);
   }
 
-  /** Visits {@code top} and everything beneath it, without building their paths. */
+  /** Visits a znode and all of its descendants without building their paths. */
   static void forEachNodeFrom(Znode top, Consumer<Znode> visitor) {
     Deque<Znode> ahead = new ArrayDeque<>();
     for (Znode node = top; node != null; node = ahead.pollLast()) {
@@ -219,7 +216,7 @@ public final class TreeImage {
     }
   }
 
-  /** Visits {@code top}, which is at {@code topPath}, and everything beneath it. */
+  /** Visits a znode and all of its descendants with their paths. */
   static void forEachFrom(String topPath, Znode top, BiConsumer<String, Znode> visitor) {
     visitor.accept(topPath, top);
     Deque<Level> levels = new ArrayDeque<>();
@@ -239,12 +236,12 @@ public final class TreeImage {
     }
   }
 
-  /** How many nodes are beneath a node. */
+  /** Returns the number of descendants of a znode. */
   public static int countBelow(Znode top) {
     return top.children().descendantCount();
   }
 
-  /** The path of a path's parent: {@code /} for {@code /a}; empty for the root. */
+  /** Returns the parent path: {@code /} for {@code /a}, and the empty string for the root. */
   public static String parentOf(String path) {
     int slash = path.lastIndexOf('/');
     if (slash > 0) {
@@ -253,7 +250,7 @@ public final class TreeImage {
     return path.length() <= 1 ? "" : ROOT;
   }
 
-  /** Where a walk stands among the children of one node. */
+  /** A traversal's position among the children of one znode. */
   private static final class Level {
     final String path;
     private final List<Znode> nodes;

@@ -8,13 +8,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a tree from the nodes of a snapshot. Owned by one thread.
+ * Builds a data tree from the znodes of a snapshot. Used by a single thread.
  *
- * <p>A snapshot goes through the tree in depth, so the nodes that may still get children are those
- * between the root and the last one. Only they are open; whatever lies aside has all its children,
- * and becomes a node once and for good, where a {@link TreeEdit} makes each parent anew for every
- * child. Should the nodes come in another order, as long as parents stand before their children,
- * the tree is closed and the rest is put into it one by one.
+ * <p>A snapshot lists znodes depth-first, so only the ancestors of the latest znode can still
+ * receive children. Only those stay open; every other znode is built exactly once, whereas a {@link
+ * TreeEdit} would copy each parent for every child. If the znodes arrive in another order, with
+ * parents still before their children, the tree built so far is finished and the remaining znodes
+ * are inserted one by one.
  */
 final class TreeLoader {
   private final TreeRules rules;
@@ -25,7 +25,7 @@ final class TreeLoader {
   private int count = 1;
   private long pathAndDataBytes;
 
-  /** A node that may still get children. The root's path is empty. */
+  /** A znode that may still receive children. The root's path is empty. */
   private static final class Open {
     private final String path;
     private final Znode.Draft draft;
@@ -49,7 +49,9 @@ final class TreeLoader {
   }
 
   /**
-   * @param onSpecial told of each node that is not {@link NodeKind#PERSISTENT}
+   * Creates a builder.
+   *
+   * @param onSpecial called for each znode that is not {@link NodeKind#PERSISTENT}
    */
   TreeLoader(TreeRules rules, BiConsumer<String, Znode> onSpecial) {
     this.rules = rules;
@@ -61,10 +63,10 @@ final class TreeLoader {
   }
 
   /**
-   * Adds a node with all its properties.
+   * Adds a znode with its complete stat.
    *
-   * @param path of the node; the root's is {@code ""} or {@code /}
-   * @throws IllegalArgumentException if its parent was not before it
+   * @param path the znode's path; {@code ""} or {@code /} for the root
+   * @throws IllegalArgumentException if its parent has not been added
    */
   void add(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     if (closed != null) {
@@ -101,7 +103,7 @@ final class TreeLoader {
     pathAndDataBytes = data == null ? 0 : data.length;
   }
 
-  /** The tree of everything that was added. */
+  /** Returns the tree of all znodes added so far. */
   TreeImage end() {
     if (closed == null) {
       while (open.size() > 1) {
@@ -124,7 +126,10 @@ final class TreeLoader {
     }
   }
 
-  /** Closes the nodes that the next one is not beneath; false when none of them is its parent. */
+  /**
+   * Finishes the open znodes that are not ancestors of the path. Returns false if no open znode is
+   * its parent.
+   */
   private boolean closeUntilParent(String path, int nameFrom) {
     int parent = open.size() - 1;
     while (!open.get(parent).isParentOf(path, nameFrom)) {

@@ -1,15 +1,15 @@
 package io.castellan.server.zk.tree;
 
 /**
- * How the nodes of a tree are read and summed up.
+ * The options that control a data tree's digest and znode types.
  *
- * @param digesting whether the digest over the tree is kept ({@code zookeeper.digest.enabled})
- * @param extendedTypes whether nodes may have a time to live ({@code
- *     zookeeper.extendedTypesEnabled}); a top byte of 0xff in a node's owner means nothing without
- * @param ttlNodesOf353 whether nodes with a time to live that release 3.5.3 has written are known
- *     as such ({@code zookeeper.emulate353TTLNodes}); they are written as by later ones
+ * @param digesting whether the tree digest is maintained ({@code zookeeper.digest.enabled})
+ * @param extendedTypes whether TTL znodes are enabled ({@code zookeeper.extendedTypesEnabled});
+ *     otherwise a top byte of 0xff in ephemeralOwner has no special meaning
+ * @param ttlNodesOf353 whether TTL znodes written by ZooKeeper 3.5.3 are recognized ({@code
+ *     zookeeper.emulate353TTLNodes}); new ones are always written in the later format
  */
 public record TreeRules(boolean digesting, boolean extendedTypes, boolean ttlNodesOf353) {
-  /** What a stock server does unless it is told otherwise. */
+  /** Apache ZooKeeper's defaults. */
   public static final TreeRules DEFAULT = new TreeRules(true, false, false);
 }

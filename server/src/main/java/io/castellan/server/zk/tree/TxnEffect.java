@@ -20,22 +20,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a transaction does to the tree: the same on the server that planned it, on those that follow
- * it, and when the log is replayed.
+ * Applies a transaction to the data tree. The same code runs on the leader that prepared the
+ * transaction, on learners, and during log replay.
  */
 public final class TxnEffect {
   private TxnEffect() {}
 
   /**
-   * Apply a transaction.
+   * Applies a transaction through the given editor.
    *
-   * @param edit the tree
-   * @param ephemerals what sessions own in the applied tree
+   * @param ephemerals the ephemeral znodes of the applied tree
    */
   public static void apply(
       TreeEdit edit, TxnHeader header, Txn txn, AclTable acls, Ephemerals ephemerals) {
     if (txn instanceof MultiTxn multi) {
-      // One error among the parts stands for all: the multi has failed, nothing of it happens.
+      // If any operation is an error, the whole multi failed and nothing is applied.
       if (multi.parts().stream().noneMatch(part -> part.txn() instanceof ErrorTxn)) {
         for (MultiTxn.Part part : multi.parts()) {
           apply(edit, header, part.txn(), acls, ephemerals);
@@ -84,7 +83,7 @@ public final class TxnEffect {
         || txn instanceof CreateSessionTxn
         || txn instanceof ErrorTxn)) {
       throw new IllegalStateException(
-          "transaction: " + txn.getClass() + " (expected: a known one)");
+          "Cannot apply a transaction of " + txn.getClass() + ": unknown transaction type");
     }
   }
 
@@ -106,7 +105,10 @@ public final class TxnEffect {
         path, data, acls.intern(acl), owner, parentCversion, header.zxid(), header.timeMs());
   }
 
-  /** ZOOKEEPER-3145: what the leader listed goes, and whatever else the session owns here. */
+  /**
+   * Deletes the ephemerals that the leader listed, and any others that the session owns on this
+   * server (ZOOKEEPER-3145).
+   */
   private static void closeSession(
       TreeEdit edit, TxnHeader header, @Nullable List<String> listed, Ephemerals ephemerals) {
     Set<String> paths = new LinkedHashSet<>(listed == null ? List.of() : listed);

@@ -3,10 +3,11 @@ package io.castellan.server.zk.tree;
 import io.castellan.zk.protocol.EventType;
 
 /**
- * What a watcher is told.
+ * A watch notification.
  *
- * @param type what happened
- * @param path to which node
- * @param zxid the change that did it; -1 when it was found out while watches were set again
+ * @param type the event type
+ * @param path the path of the affected znode
+ * @param zxid the transaction that caused the event, or -1 for a missed event detected by
+ *     setWatches
  */
 public record WatchEvent(EventType type, String path, long zxid) {}

@@ -1,12 +1,12 @@
 package io.castellan.server.zk.tree;
 
-/** How long a watch lasts and how far it reaches. One watcher may hold all of them on one path. */
+/** The lifetime and scope of a watch. One watcher may hold all modes on the same path. */
 public enum WatchMode {
   /** Fires once. */
   STANDARD(1),
-  /** Fires until it is taken back. */
+  /** Fires until it is removed. */
   PERSISTENT(2),
-  /** Fires until it is taken back, also for all nodes beneath, but never for a child list. */
+  /** Fires until it is removed, also for all descendants, but never with NodeChildrenChanged. */
   RECURSIVE(4);
 
   private final int bit;

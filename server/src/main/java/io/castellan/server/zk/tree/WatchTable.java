@@ -13,11 +13,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who watches what, and who must be told of a change. Owned by the ensemble lane.
+ * Stores all watches and triggers them when znodes change. Owned by the ensemble lane.
  *
- * <p>There are two tables, of data watches and of child watches. Each maps a path to its watchers;
- * which modes a watcher holds there stands in its own {@link WatchedPaths}, so that a path with one
- * watcher, the common case, costs one map entry on each side and no set.
+ * <p>Data watches and child watches are in separate tables, each mapping a path to its watchers.
+ * The modes that a watcher holds on a path are in its own {@link WatchedPaths}, so a path with a
+ * single watcher, the common case, costs one map entry on each side and no set.
  */
 public final class WatchTable {
   private final Map<String, Object> data = new HashMap<>();
@@ -31,39 +31,38 @@ public final class WatchTable {
   private int watchingCount;
   private ToldWatchers onTold = (type, count) -> {};
 
-  /** Hears how many watchers an event has reached. */
+  /** Receives the number of watchers that each event triggered, for metrics. */
   public interface ToldWatchers {
-    /** So many watchers, one at least, were told. */
+    /** Called for an event that triggered at least one watcher. */
     void accept(EventType type, int count);
   }
 
-  /** Who hears of it. */
   public void onTold(ToldWatchers listener) {
     onTold = listener;
   }
 
-  /** A data watch that fires once. */
+  /** Adds a one-time data watch. */
   public void addData(String path, Watcher watcher) {
     add(false, path, watcher, WatchMode.STANDARD);
   }
 
-  /** A child watch that fires once. */
+  /** Adds a one-time child watch. */
   public void addChild(String path, Watcher watcher) {
     add(true, path, watcher, WatchMode.STANDARD);
   }
 
-  /** A watch on data and children that stays. */
+  /** Adds a persistent watch on a znode's data and children. */
   public void addPersistent(String path, Watcher watcher) {
     add(false, path, watcher, WatchMode.PERSISTENT);
     add(true, path, watcher, WatchMode.PERSISTENT);
   }
 
-  /** A watch on a node and everything beneath it that stays. */
+  /** Adds a persistent recursive watch on a znode and its descendants. */
   public void addRecursive(String path, Watcher watcher) {
     add(false, path, watcher, WatchMode.RECURSIVE);
   }
 
-  /** Tell the watchers of a change. */
+  /** Notifies the watchers affected by a change. */
   public void fire(Change change, long zxid) {
     List<Acl> acl = change.node().acl();
     String path = change.path();
@@ -92,9 +91,9 @@ public final class WatchTable {
   }
 
   /**
-   * Whether a watcher holds a watch of this mode exactly there.
+   * Returns whether the watcher has a watch of this mode on exactly this path.
    *
-   * @param childTable which table to look in
+   * @param childTable true to check child watches, false to check data watches
    */
   public boolean holds(String path, Watcher watcher, boolean childTable, WatchMode mode) {
     Integer modes = watcher.watched().of(childTable).get(path);
@@ -102,9 +101,9 @@ public final class WatchTable {
   }
 
   /**
-   * Take a watch back.
+   * Removes a watch.
    *
-   * @return whether there was one
+   * @return whether it existed
    */
   public boolean remove(String path, Watcher watcher, boolean childTable, WatchMode mode) {
     Integer modes = watcher.watched().of(childTable).get(path);
@@ -115,7 +114,7 @@ public final class WatchTable {
     return true;
   }
 
-  /** Take everything back that a watcher holds: its connection is gone. */
+  /** Removes all watches of a watcher whose connection has closed. */
   public void removeAll(Watcher watcher) {
     for (boolean childTable : new boolean[] {false, true}) {
       for (Map.Entry<String, Integer> entry :
@@ -125,22 +124,22 @@ public final class WatchTable {
     }
   }
 
-  /** How many data watches there are: one for each watcher on each path. */
+  /** Returns the number of data watches, counting each pair of watcher and path once. */
   public int dataWatchCount() {
     return dataWatchCount;
   }
 
-  /** How many watches there are in both tables. */
+  /** Returns the total number of data and child watches. */
   public int watchCount() {
     return dataWatchCount + childWatchCount;
   }
 
-  /** How many watchers hold a watch. */
+  /** Returns the number of watchers that have at least one watch. */
   public int watchingCount() {
     return watchingCount;
   }
 
-  /** How many paths have a data watch. */
+  /** Returns the number of paths that have a data watch. */
   public int dataPathCount() {
     return data.size();
   }
@@ -181,7 +180,7 @@ public final class WatchTable {
     }
   }
 
-  /** Who must be told of something at a path; standard watches there are used up by it. */
+  /** Returns the watchers to notify of an event on the path, and removes their one-time watches. */
   private Set<Watcher> collect(boolean childTable, String path, boolean withRecursive) {
     Set<Watcher> told = Set.of();
     Object held = table(childTable).get(path);
@@ -273,7 +272,7 @@ public final class WatchTable {
     return watchers;
   }
 
-  /** Null when nobody is left, which removes the path. */
+  /** Removes a watcher from a table value. Returns null if none is left, which removes the path. */
   private static @Nullable Object minus(Object held, Watcher watcher) {
     if (held instanceof Watcher) {
       return null;

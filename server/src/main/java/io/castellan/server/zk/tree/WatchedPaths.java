@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The paths that one watcher watches, with the modes of each: the half of the watch table that
- * belongs to the watcher. Owned by the ensemble lane.
+ * The paths that one watcher watches, with the watch modes of each. This is the watcher's side of
+ * the {@link WatchTable}. Owned by the ensemble lane.
  */
 public final class WatchedPaths {
   private final Map<String, Integer> data = new HashMap<>(2);
   private final Map<String, Integer> child = new HashMap<>(2);
 
-  /** The paths with a data watch. */
+  /** Returns the paths that have a data watch. */
   public Set<String> dataPaths() {
     return data.keySet();
   }

@@ -3,16 +3,18 @@ package io.castellan.server.zk.tree;
 import io.castellan.zk.protocol.data.Acl;
 import java.util.List;
 
-/** Whoever leaves watches: one connection. Owned by the ensemble lane, like its table. */
+/**
+ * The server-side holder of watches, which is one client connection. Owned by the ensemble lane.
+ */
 public interface Watcher {
   /**
-   * Something that was watched has happened.
+   * Delivers a triggered watch event.
    *
-   * @param acl of the node that the event speaks of: who may not read it is not told
-   *     (ZOOKEEPER-4799), although the watch is used up
+   * @param acl the ACL of the event's znode; a client without READ permission is not notified,
+   *     although its one-time watch is still consumed (ZOOKEEPER-4799)
    */
   void onEvent(WatchEvent event, List<Acl> acl);
 
-  /** What this watcher watches; kept by the table. */
+  /** Returns this watcher's watched paths, which the {@link WatchTable} maintains. */
   WatchedPaths watched();
 }

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of the tree with everything beneath it. Immutable; may be read by any thread.
+ * A znode together with its subtree. Immutable, so any thread may read it.
  *
- * <p>The data array is shared with whoever reads it and must never be written to.
+ * <p>The data array is shared with readers and must never be modified.
  */
 public abstract sealed class Znode permits FreshZnode, FullZnode {
   private final byte[] name;
@@ -29,77 +29,80 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     this.acl = from.acl;
   }
 
-  /** The last part of the path; empty for the root. Made anew by each call. */
+  /**
+   * Returns the last path segment, or the empty string for the root. Each call allocates a new
+   * string.
+   */
   public final String name() {
     return NodeName.text(name);
   }
 
-  /** The name as a {@link NodeName}; not to be changed. */
+  /** Returns the name as encoded by {@link NodeName}. The array must not be modified. */
   final byte[] nameBytes() {
     return name;
   }
 
-  /** The data, not to be changed; null when there is none. */
+  /** Returns the data, or null if there is none. The array must not be modified. */
   public final byte @Nullable [] data() {
     return data;
   }
 
-  /** How many bytes of data there are. */
+  /** Returns the length of the data. */
   public final int dataBytes() {
     return data == null ? 0 : data.length;
   }
 
-  /** The access control list; empty when the node was stored without one. */
+  /** Returns the ACL, which is empty if the znode was stored without one. */
   public final List<Acl> acl() {
     return acl;
   }
 
-  /** The zxid that created the node. */
+  /** Returns the zxid that created the znode. */
   public abstract long czxid();
 
-  /** The zxid of the last change of the data. */
+  /** Returns the zxid of the last data change. */
   public abstract long mzxid();
 
-  /** The zxid of the last creation or deletion of a child. */
+  /** Returns the zxid of the last creation or deletion of a child. */
   public abstract long pzxid();
 
-  /** Milliseconds since 1970 of the creation. */
+  /** Returns the creation time in epoch milliseconds. */
   public abstract long ctimeMs();
 
-  /** Milliseconds since 1970 of the last change of the data. */
+  /** Returns the time of the last data change in epoch milliseconds. */
   public abstract long mtimeMs();
 
-  /** The stored owner: a session, 0, or what marks another {@link NodeKind}. */
+  /**
+   * Returns the stored ephemeralOwner: a session id, 0, or the marker of another {@link NodeKind}.
+   */
   public abstract long ephemeralOwner();
 
-  /** What kind of node this is. */
   public abstract NodeKind kind();
 
-  /** How often the data was replaced. */
+  /** Returns the number of data changes. */
   public abstract int version();
 
-  /** How many children were ever created. */
+  /** Returns the stored cversion, which is the number of children ever created. */
   public abstract int cversion();
 
-  /** How often the access control list was replaced. */
+  /** Returns the number of ACL changes. */
   public abstract int aversion();
 
-  /** The children. */
   public abstract Children children();
 
   /**
-   * This node's part of the tree's digest; 0 when it does not count.
+   * Returns this znode's contribution to the tree digest, or 0 if it is excluded.
    *
-   * @param path where the node is
+   * @param path the znode's path
    */
   abstract int digest(String path, TreeRules rules);
 
-  /** Whether a session owns the node. */
+  /** Returns whether a session owns the znode. */
   public final boolean isEphemeral() {
     return kind() == NodeKind.EPHEMERAL;
   }
 
-  /** The properties as they are stored. */
+  /** Returns the stat as it is stored in snapshots. */
   public final StatPersisted statPersisted() {
     return new StatPersisted(
         czxid(),
@@ -113,7 +116,7 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
         pzxid());
   }
 
-  /** The properties as clients see them. */
+  /** Returns the stat as clients see it. */
   public final Stat stat() {
     return new Stat(
         czxid(),
@@ -129,7 +132,7 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
         pzxid());
   }
 
-  /** Writes what {@link #stat} returns, without making it. */
+  /** Encodes the same fields as {@link #stat} without allocating a Stat. */
   public final void writeStat(JuteWriter writer) {
     writer.writeLong(czxid());
     writer.writeLong(mzxid());
@@ -144,7 +147,10 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     writer.writeLong(pzxid());
   }
 
-  /** Clients are shown creations plus deletions; each child that is gone was created once. */
+  /**
+   * Returns the cversion that clients see, which counts child creations plus deletions. Deletions
+   * equal creations minus the current children.
+   */
   private int shownCversion() {
     return 2 * cversion() - children().count();
   }
@@ -154,15 +160,15 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
   }
 
   /**
-   * A draft of a new node without children.
+   * Returns a builder for a new znode without children.
    *
-   * @param name a {@link NodeName}
+   * @param name the name as encoded by {@link NodeName}
    */
   static Draft draft(byte[] name) {
     return new Draft(name);
   }
 
-  /** A draft that starts as this node. */
+  /** Returns a builder initialized from this znode. */
   final Draft edit() {
     Draft draft = new Draft(name);
     draft.data = data;
@@ -180,7 +186,7 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     return draft;
   }
 
-  /** A node in the making. Never leaves the thread that makes it. */
+  /** A mutable znode builder, confined to the thread that creates it. */
   static final class Draft {
     final byte[] name;
     byte @Nullable [] data;
@@ -213,9 +219,9 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     }
 
     /**
-     * The node.
+     * Builds the immutable znode.
      *
-     * @param path where it is, for its digest
+     * @param path the znode's path, which is part of its digest
      */
     Znode done(String path, TreeRules rules) {
       return FreshZnode.fits(this)

@@ -18,11 +18,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applied state of one server: the tree and the sessions as of the last transaction that was
- * applied. Owned by the ensemble lane; while a server starts, by the thread that starts it.
+ * The applied state of a server: the data tree and the sessions as of the last applied transaction.
+ * Owned by the ensemble lane, and by the starting thread during startup.
  */
 public final class ZnodeTree {
-  /** What a stock server gives to the version of the configuration's node. */
+  /** The version that Apache ZooKeeper gives the {@code /zookeeper/config} znode. */
   private static final int CONFIG_NODE_VERSION = -1;
 
   private AclTable acls = new AclTable();
@@ -35,38 +35,39 @@ public final class ZnodeTree {
   private long lastZxid;
   private long digestMismatchCount;
 
-  /** The tree of a new server. */
+  /** Creates the empty tree of a new server. */
   public ZnodeTree(TreeRules rules) {
     this.image = TreeImage.empty(rules);
   }
 
-  /** The tree by now. */
+  /** Returns the current tree image. */
   public TreeImage image() {
     return image;
   }
 
-  /** The zxid of the last transaction that was applied. */
+  /** Returns the zxid of the last applied transaction. */
   public long lastZxid() {
     return lastZxid;
   }
 
-  /** Who owns which ephemeral nodes. */
+  /** Returns the ephemeral znodes by owning session. */
   public Ephemerals ephemerals() {
     return ephemerals;
   }
 
-  /** The containers and the nodes with a time to live, as they are now. A copy. */
+  /** Returns a copy of the paths of all container and TTL znodes. */
   public List<String> selfDeleting() {
     return new ArrayList<>(selfDeleting);
   }
 
   /**
-   * Whether a node is an empty container or has outlived its time to live. A container that never
-   * had a child is left alone, unless there is a limit to that too.
+   * Returns whether the znode is an empty container or an expired TTL znode. A container that never
+   * had a child is kept unless {@code maxNeverUsedMs} has passed.
    *
-   * @param path of one of {@link #selfDeleting}, which may have gone since
-   * @param nowMs the wall clock, milliseconds since 1970
-   * @param maxNeverUsedMs how long a container may stay that never had a child; 0 for ever
+   * @param path a path from {@link #selfDeleting}, which may have been deleted since
+   * @param nowMs the wall-clock time in epoch milliseconds
+   * @param maxNeverUsedMs how long to keep a container that never had a child, or 0 to keep it
+   *     forever
    */
   public boolean isOverdue(String path, long nowMs, long maxNeverUsedMs) {
     Znode node = image.find(path);
@@ -81,30 +82,30 @@ public final class ZnodeTree {
     };
   }
 
-  /** What the digest was of late. */
+  /** Returns the recent tree digests. */
   public DigestHistory digests() {
     return digests;
   }
 
-  /** The sessions and their timeouts in milliseconds. */
+  /** Returns the session timeouts in milliseconds, by session id. */
   public Map<Long, Integer> sessions() {
     return Collections.unmodifiableMap(sessionTimeoutsMs);
   }
 
-  /** What makes equal access control lists the same object. */
+  /** Returns the interner for this tree's ACLs. */
   public AclTable acls() {
     return acls;
   }
 
-  /** How often a digest of the log or of a snapshot was not that of the tree. */
+  /** Returns how many times a digest from the log or a snapshot did not match the tree. */
   public long digestMismatchCount() {
     return digestMismatchCount;
   }
 
   /**
-   * Apply a transaction of the log, or of a leader.
+   * Applies a transaction from the log or from the leader, and verifies its digest.
    *
-   * @return what it did
+   * @return the changes that it made
    */
   public List<Change> apply(LoggedTxn txn) {
     List<Change> changes = commit(txn.header(), txn.txn(), plan(txn));
@@ -115,7 +116,7 @@ public final class ZnodeTree {
     return changes;
   }
 
-  /** What a transaction leads to that another server has planned, without applying it. */
+  /** Computes the result of a transaction that another server prepared, without applying it. */
   public TreeEdit.Done plan(LoggedTxn txn) {
     TreeEdit edit = new TreeEdit(image);
     TxnEffect.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
@@ -123,10 +124,11 @@ public final class ZnodeTree {
   }
 
   /**
-   * Compare the tree with what it should be by now. A version that is not ours says nothing, nor
-   * does any when no digest is kept.
+   * Compares the tree's digest with the expected one and counts a mismatch in {@link
+   * #digestMismatchCount}. The check is skipped if digests are disabled or the digest version
+   * differs.
    *
-   * @return whether it is, as far as can be said; {@link #digestMismatchCount} counts when not
+   * @return false on a mismatch
    */
   public boolean compare(TxnDigest expected) {
     boolean differs =
@@ -140,9 +142,9 @@ public final class ZnodeTree {
   }
 
   /**
-   * Take what a transaction leads to, worked out from the image that is current now.
+   * Installs the result of a transaction, which must have been computed from the current image.
    *
-   * @return what it did
+   * @return the changes that it made
    */
   public List<Change> commit(TxnHeader header, Txn txn, TreeEdit.Done done) {
     image = done.image();
@@ -184,7 +186,9 @@ public final class ZnodeTree {
     }
   }
 
-  /** Forget everything: a snapshot follows, by {@link #loadSession} and {@link #loadNode}. */
+  /**
+   * Clears the state before a snapshot is loaded with {@link #loadSession} and {@link #loadNode}.
+   */
   public void beginLoad(long zxid) {
     loader = new TreeLoader(image.rules(), this::indexLoaded);
     digests.clear();
@@ -195,8 +199,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * The zxid at the end of a snapshot. It counts only where there is no log to replay, and the
-   * snapshot's name said nothing.
+   * Sets the last zxid from the end of a snapshot. It is used only if there is no log to replay and
+   * the snapshot's file name has zxid 0.
    */
   public void loadLastZxid(long zxid) {
     if (lastZxid == 0) {
@@ -205,9 +209,9 @@ public final class ZnodeTree {
   }
 
   /**
-   * Become another tree: its nodes and sessions, at a zxid of one's own.
+   * Takes over the znodes and sessions of another tree, at the given zxid.
    *
-   * @param other not to be used any more
+   * @param other must not be used afterwards
    */
   public void become(ZnodeTree other, long zxid) {
     image = other.image;
@@ -219,7 +223,7 @@ public final class ZnodeTree {
     lastZxid = zxid;
   }
 
-  /** Take over another server's state. */
+  /** Replaces the state with a snapshot image from another server. */
   public void load(SnapshotImage other) {
     beginLoad(other.zxid());
     sessionTimeoutsMs = new HashMap<>(other.sessions());
@@ -235,10 +239,10 @@ public final class ZnodeTree {
   }
 
   /**
-   * Show the ensemble's configuration in its node. Each server does so for itself, without a
-   * transaction, as in stock; the digest leaves the node out.
+   * Writes the ensemble's configuration to {@code /zookeeper/config}. As in Apache ZooKeeper, each
+   * server does this locally without a transaction, and the digest excludes the znode.
    *
-   * @param version of the configuration
+   * @param version the configuration version
    */
   public void showConfig(byte[] text, long version, long nowMs) {
     TreeEdit edit = new TreeEdit(image);
@@ -246,24 +250,25 @@ public final class ZnodeTree {
     image = edit.done().image();
   }
 
-  /** The first zxid of an epoch is reached, in which nothing was written yet. */
+  /** Advances the last zxid to the start of a new epoch, which has no transactions yet. */
   public void beginEpoch(long zxid) {
     lastZxid = zxid;
   }
 
-  /** A session of a snapshot. */
+  /** Adds a session from a snapshot. */
   public void loadSession(long sessionId, int timeoutMs) {
     sessionTimeoutsMs.put(sessionId, timeoutMs);
   }
 
   /**
-   * A node of a snapshot; its parent has been loaded. The root's path is {@code ""} or {@code /}.
+   * Adds a znode from a snapshot. Its parent must already be loaded. The root's path is {@code ""}
+   * or {@code /}.
    */
   public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     loader().add(path, data, acls.intern(acl), stat);
   }
 
-  /** The snapshot has been read. */
+  /** Finishes loading a snapshot. */
   public void endLoad() {
     endLoad(loader().end());
   }
@@ -275,7 +280,7 @@ public final class ZnodeTree {
 
   private TreeLoader loader() {
     if (loader == null) {
-      throw new IllegalStateException("tree: not being loaded (expected: beginLoad before)");
+      throw new IllegalStateException("No snapshot is being loaded; call beginLoad first");
     }
     return loader;
   }
@@ -289,11 +294,11 @@ public final class ZnodeTree {
   }
 
   /**
-   * Delete the ephemeral nodes of sessions that are not known: to be called once the log has been
-   * replayed, by a server that is about to lead. A stock server does the same, and without a
-   * transaction, so it is not to be found in the log.
+   * Deletes the ephemeral znodes whose sessions no longer exist. A server that is about to lead
+   * calls this after replaying the log. As in Apache ZooKeeper, no transaction is logged for these
+   * deletions.
    *
-   * @return what was deleted
+   * @return the deletions
    */
   public List<Change> deleteOrphans() {
     List<String> orphans = new ArrayList<>();

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What creating a node comes to, whatever its kind: a transaction or the first error. Owned by the
- * ensemble lane of the server that leads.
+ * Validates a create request of any znode type and returns its transaction or the first error.
+ * Owned by the leader's ensemble lane.
  */
 final class CreateRules {
   private final RequestAcls acls;
@@ -34,10 +34,10 @@ final class CreateRules {
   }
 
   /**
-   * Decides.
+   * Returns the create transaction, or an error transaction.
    *
-   * @param flags as the client sent them
-   * @param ttlMs the time to live, null where the request has no such field
+   * @param flags the create flags from the request
+   * @param ttlMs the time to live, or null if the request has no such field
    */
   Txn create(
       PlanStep step,
@@ -93,12 +93,13 @@ final class CreateRules {
       return ErrorTxn.of(KeeperError.QUOTA_EXCEEDED);
     }
     if (ttlMs != null && !mode.isTtl()) {
-      // A stock server lets this through and ends when it applies it: a negative time to live.
+      // Apache ZooKeeper accepts this negative TTL and then crashes when it applies the
+      // transaction.
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
     int parentCversion = parent.cversion() + 1;
-    // The operation alone decides what stands in the log, for it is by the operation that the
-    // record is read back; a plain create with a container's flag makes a plain node.
+    // The opcode alone determines the transaction type, because the log record is decoded by
+    // opcode. A plain create with the container flag therefore creates a persistent znode.
     if (op == OpCode.CREATE_TTL && ttlMs != null) {
       return new CreateTtlTxn(path, data, acl, parentCversion, ttlMs);
     } else if (op == OpCode.CREATE_CONTAINER) {

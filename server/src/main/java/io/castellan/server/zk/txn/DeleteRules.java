@@ -11,8 +11,8 @@ import io.castellan.zk.protocol.txn.ErrorTxn;
 import io.castellan.zk.protocol.txn.Txn;
 
 /**
- * What deleting a node comes to: a transaction or the first error. Owned by the ensemble lane of
- * the server that leads.
+ * Validates a delete request and returns its transaction or the first error. Owned by the leader's
+ * ensemble lane.
  */
 final class DeleteRules {
   private final RequestAcls acls;
@@ -23,7 +23,7 @@ final class DeleteRules {
     this.sessions = sessions;
   }
 
-  /** What a client asks for. */
+  /** Prepares a client's delete request. */
   Txn delete(PlanStep step, Delete.Request request) {
     KeeperError session = sessions.check(step.request().sessionId());
     if (session != KeeperError.OK) {
@@ -56,7 +56,7 @@ final class DeleteRules {
     return new DeleteTxn(path);
   }
 
-  /** Made by the server for a container that is empty or a node whose time to live is over. */
+  /** Prepares the server's own deletion of an empty container or an expired TTL znode. */
   static Txn deleteContainer(PlanStep step, String path) {
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);

@@ -19,8 +19,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What asking something of a node that exists comes to: a transaction or the first error. Owned by
- * the ensemble lane of the server that leads.
+ * Validates setData, setACL, check and reconfig requests and returns the transaction or the first
+ * error. Owned by the leader's ensemble lane.
  */
 final class NodeRules {
   private static final int ANY_VERSION = -1;
@@ -35,7 +35,10 @@ final class NodeRules {
     this.quotas = quotas;
   }
 
-  /** Whether a version is the one that a client has asked for. */
+  /**
+   * Returns whether a znode's version matches the version in the request, where -1 matches any
+   * version.
+   */
   static boolean fits(int asked, int version) {
     return asked == ANY_VERSION || asked == version;
   }
@@ -103,7 +106,10 @@ final class NodeRules {
     return new CheckVersionTxn(request.path(), node.version() + 1);
   }
 
-  /** The right to change the ensemble is that to write its configuration's node, and asked last. */
+  /**
+   * Prepares a reconfig. It requires WRITE permission on {@code /zookeeper/config}, which is
+   * checked last.
+   */
   Txn reconfig(PlanStep step, Reconfig.Request request, ReconfigRule rule) {
     KeeperError session = sessions.check(step.request().sessionId());
     if (session != KeeperError.OK) {

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What is planned and not yet committed: the tree as it will be, and the ephemeral nodes that it
- * will have more. Owned by the ensemble lane of the server that leads.
+ * The changes that are prepared but not yet applied: the tree image that includes them, and the
+ * ephemeral znodes that they create. Owned by the leader's ensemble lane.
  */
 public final class PendingChanges {
   private final ZnodeTree applied;
@@ -27,23 +27,23 @@ public final class PendingChanges {
 
   private record Created(long zxid, String path) {}
 
-  /** Nothing pending yet. */
+  /** Creates an instance with no outstanding changes. */
   public PendingChanges(ZnodeTree applied) {
     this.applied = applied;
     this.image = applied.image();
   }
 
-  /** The tree as it will be. */
+  /** Returns the tree with all outstanding changes applied. */
   public TreeImage image() {
     return image;
   }
 
-  /** What makes equal access control lists the same object, and what sessions own by now. */
+  /** Returns the applied state, which supplies the ACL interner and the committed ephemerals. */
   ZnodeTree applied() {
     return applied;
   }
 
-  /** A transaction was planned. */
+  /** Adds the changes of a newly prepared transaction. */
   void onPlanned(long zxid, TreeEdit.Done done) {
     forgetApplied();
     image = done.image();
@@ -57,8 +57,9 @@ public final class PendingChanges {
   }
 
   /**
-   * A transaction is to be applied. What it created is remembered until it is found in the applied
-   * tree: a client that is answered meanwhile may ask for more, which is planned at once.
+   * Records that a transaction has been committed. Its ephemerals are tracked until the applied
+   * tree contains them, because a client that gets a response in the meantime can send another
+   * request, which is prepared immediately.
    */
   public void onCommitted(PlannedTxn planned) {
     committed.add(planned);
@@ -86,7 +87,10 @@ public final class PendingChanges {
     }
   }
 
-  /** The ephemeral nodes that a session will own. */
+  /**
+   * Returns the ephemeral znodes that the session will own once all outstanding changes are
+   * applied.
+   */
   List<String> ephemeralsOf(long sessionId) {
     Ephemerals now = applied.ephemerals();
     Set<String> candidates = new LinkedHashSet<>(now.of(sessionId));

@@ -8,10 +8,11 @@ import io.castellan.zk.protocol.txn.TxnHeader;
 import java.util.List;
 
 /**
- * One request being planned.
+ * The state of one request while its transaction is being prepared.
  *
- * @param edit of the tree as it will be, with what earlier parts of a multi have changed
- * @param timeMs the wall clock
+ * @param edit the editor on the tree with all outstanding changes, including earlier operations of
+ *     the same multi
+ * @param timeMs the wall-clock time of the transaction
  */
 record PlanStep(
     WriteRequest request, PendingChanges pending, TreeEdit edit, long zxid, long timeMs) {

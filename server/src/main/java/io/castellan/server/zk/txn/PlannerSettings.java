@@ -3,20 +3,20 @@ package io.castellan.server.zk.txn;
 import io.castellan.server.config.ZooRequestLimits;
 
 /**
- * What a planner may decide by, besides the tree.
+ * The configuration that affects how transactions are prepared.
  *
- * @param listClosedPaths whether the transaction that closes a session lists its nodes ({@code
+ * @param listClosedPaths whether a closeSession transaction lists the session's ephemerals ({@code
  *     zookeeper.closeSessionTxn.enabled}, ZOOKEEPER-3145)
- * @param reconfigEnabled whether the ensemble may be reconfigured
- * @param enforceQuota whether quotas are looked at ({@code zookeeper.enforceQuota}, ZOOKEEPER-3301)
- * @param limits bounds on the work of one request
+ * @param reconfigEnabled whether dynamic reconfiguration is enabled
+ * @param enforceQuota whether quotas are checked ({@code zookeeper.enforceQuota}, ZOOKEEPER-3301)
+ * @param limits the limits on the work that one request may cause
  */
 public record PlannerSettings(
     boolean listClosedPaths,
     boolean reconfigEnabled,
     boolean enforceQuota,
     ZooRequestLimits limits) {
-  /** What a stock server does unless it is told otherwise. */
+  /** Apache ZooKeeper's defaults. */
   public static final PlannerSettings DEFAULT =
       new PlannerSettings(true, false, false, ZooRequestLimits.DEFAULT);
 }

@@ -8,24 +8,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a quota lets a write through (ZOOKEEPER-3301): beyond a hard limit it does not,
- * beyond a soft one it does with a warning. Owned by the ensemble lane.
+ * Checks writes against znode quotas (ZOOKEEPER-3301). A write that exceeds a hard limit is
+ * rejected, and one that exceeds a soft limit is allowed with a warning. Owned by the ensemble
+ * lane.
  *
- * <p>It is judged by the tree with everything pending in it. A stock leader looks at the applied
- * tree, so that what is pipelined closely enough slips through there.
+ * <p>The check includes outstanding changes. Apache ZooKeeper checks only the applied tree, so
+ * closely pipelined writes can exceed a quota there.
  */
 final class QuotaLimits {
   private static final Logger log = LoggerFactory.getLogger(QuotaLimits.class);
 
-  /** How often the same limit is complained of. */
+  /** Minimum interval between warnings for the same limit. */
   private static final long WARNING_INTERVAL_MS = 60_000;
 
-  /** So many quotas have their last warning remembered. */
+  /** Maximum number of limits whose last warning time is kept. */
   private static final int REMEMBERED = 1000;
 
   private final boolean enforced;
 
-  /** When a limit was last complained of, the oldest first. */
+  /** The time of the last warning for each limit, oldest first. */
   private final Map<String, Long> warnedMs = new LinkedHashMap<>();
 
   QuotaLimits(boolean enforced) {
@@ -33,11 +34,11 @@ final class QuotaLimits {
   }
 
   /**
-   * Whether a change goes beyond a hard limit.
+   * Returns whether the change would exceed a hard limit.
    *
-   * @param countStep how many nodes there will be more
-   * @param bytesStep by how much the data will be longer
-   * @param nowMs the wall clock
+   * @param countStep the change in the number of znodes
+   * @param bytesStep the change in data size
+   * @param nowMs the wall-clock time
    */
   boolean refuse(TreeImage image, String path, long countStep, long bytesStep, long nowMs) {
     if (!enforced) {
@@ -49,7 +50,10 @@ final class QuotaLimits {
             || isBeyond(use.bytes(), bytesStep, use.prefix(), "bytes", nowMs));
   }
 
-  /** A limit that the change does not touch is not looked at, even if it is exceeded already. */
+  /**
+   * Returns whether the change exceeds a hard limit, and logs a warning for any exceeded limit. A
+   * limit that the change does not affect is ignored, even if it is already exceeded.
+   */
   private boolean isBeyond(
       QuotaUse.Amount amount, long step, String prefix, String what, long nowMs) {
     long wanted = amount.used() + step;
@@ -61,13 +65,13 @@ final class QuotaLimits {
     Long before = warnedMs.get(limit);
     if (before == null || nowMs - before >= WARNING_INTERVAL_MS) {
       log.warn(
-          "quota exceeded path={} {}={} {}Limit={}{}",
+          "ZooKeeper quota exceeded path={} {}={} {}Limit={}{}",
           prefix,
           what,
           wanted,
           hard ? "hard" : "soft",
           amount.limit(),
-          hard ? ", refused" : "");
+          hard ? " (write rejected)" : "");
       warnedMs.remove(limit);
       warnedMs.put(limit, nowMs);
       if (warnedMs.size() > REMEMBERED) {

@@ -3,24 +3,24 @@ package io.castellan.server.zk.txn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.Reconfig;
 
-/** Decides what a reconfig makes of the ensemble. */
+/** Validates a reconfig request and computes the new ensemble configuration. */
 @FunctionalInterface
 public interface ReconfigRule {
-  /** That of a server alone, which has no ensemble to change. */
+  /** The validator of a standalone server, which rejects every request. */
   ReconfigRule ALONE = (request, zxid) -> new Outcome(KeeperError.UNIMPLEMENTED, "");
 
   /**
-   * What comes of a request.
+   * The result of validating a reconfig request.
    *
-   * @param error why nothing is changed, or {@link KeeperError#OK}
-   * @param config the text of the next configuration
+   * @param error the reason for rejecting it, or {@link KeeperError#OK}
+   * @param config the new configuration as text
    */
   record Outcome(KeeperError error, String config) {}
 
   /**
-   * Decides about a request of somebody who may perhaps not ask at all.
+   * Validates a request. The client's permissions have not been checked yet.
    *
-   * @param zxid of the transaction, which becomes the version of the configuration
+   * @param zxid the transaction's zxid, which becomes the configuration version
    */
   Outcome decide(Reconfig.Request request, long zxid);
 }

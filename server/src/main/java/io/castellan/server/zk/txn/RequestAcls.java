@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ACL checks for the request that is being planned. All operations of a multi share one cache and
- * one budget for the expansion of {@code auth}. Owned by the ensemble lane of the leader.
+ * Checks ACLs for the request that is being prepared. All operations of a multi share one cache and
+ * one budget for the expansion of {@code auth}. Owned by the leader's ensemble lane.
  */
 final class RequestAcls {
   private static final Logger log = LoggerFactory.getLogger(RequestAcls.class);
@@ -38,7 +38,8 @@ final class RequestAcls {
     expansionBytes += resolved.expansionBytes();
     if (expansionBytes > maxExpansionBytes) {
       log.warn(
-          "Rejected a request whose auth ACL entries expand beyond the limit; split the request or raise -D{} limit={} identities={} session=0x{}",
+          "Rejected a request whose auth ACL entries expand beyond the limit; split the request or"
+              + " raise -D{} limit={} identities={} session=0x{}",
           ZooRequestLimits.ACL_EXPANSION_BYTES,
           maxExpansionBytes,
           step.identities().size(),

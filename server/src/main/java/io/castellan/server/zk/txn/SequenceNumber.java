@@ -1,13 +1,14 @@
 package io.castellan.server.zk.txn;
 
-/** What is appended to the name of a sequential node. */
+/** Formats the number that is appended to the name of a sequential znode. */
 final class SequenceNumber {
   private static final String ZEROS = "0000000000";
 
   private SequenceNumber() {}
 
   /**
-   * A counter in ten digits; one that has wrapped around keeps its sign and is padded behind it.
+   * Formats the counter like {@code %010d}. After an overflow, the zero padding follows the minus
+   * sign.
    */
   static String of(int counter) {
     String digits = Integer.toString(counter);

@@ -2,18 +2,21 @@ package io.castellan.server.zk.txn;
 
 import io.castellan.zk.protocol.KeeperError;
 
-/** Tells whether a session may change something. */
+/** Checks whether a session may perform a write. */
 @FunctionalInterface
 public interface SessionCheck {
   /**
-   * The state of a session.
+   * Checks a session.
    *
-   * @return {@link KeeperError#OK}, {@link KeeperError#SESSION_EXPIRED} when it is unknown or about
-   *     to end, or {@link KeeperError#SESSION_MOVED}
+   * @return {@link KeeperError#OK}, {@link KeeperError#SESSION_EXPIRED} if it is unknown or
+   *     closing, or {@link KeeperError#SESSION_MOVED}
    */
   KeeperError check(long sessionId);
 
-  /** The same for one that is to own an ephemeral node: its end must be heard of by all servers. */
+  /**
+   * Checks a session that is creating an ephemeral znode. It must be global, so that all servers
+   * learn when it closes.
+   */
   default KeeperError checkOwner(long sessionId) {
     return check(sessionId);
   }

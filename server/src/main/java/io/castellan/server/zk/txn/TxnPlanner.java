@@ -31,19 +31,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns a request into a transaction, or into the error that it fails with. Owned by the ensemble
- * lane of the server that leads.
+ * Turns a write request into a transaction, or into an {@link ErrorTxn} if it fails. It corresponds
+ * to Apache ZooKeeper's PrepRequestProcessor. Owned by the leader's ensemble lane.
  *
- * <p>Each operation has a method, in the rules beside this class, that makes its checks in the
- * order in which a stock leader makes them, because the first that fails is the one that the client
- * hears of. An {@link ErrorTxn} is the value of a failure. A multi plans its parts one after
- * another on the same edit, so that each sees those before it; when one fails the edit is
- * forgotten.
+ * <p>Each operation makes its checks in the same order as Apache ZooKeeper, because the first
+ * failed check determines the client's error code. The operations of a multi are prepared in order
+ * on the same editor, so each sees the earlier ones, and the editor is discarded if one fails.
  */
 public final class TxnPlanner {
   private static final Logger log = LoggerFactory.getLogger(TxnPlanner.class);
 
-  /** How many znodes a multi may recount for new quotas, in addition to twice the whole tree. */
+  /**
+   * The number of znodes that a multi may visit to compute new quotas, beyond twice the size of the
+   * tree.
+   */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
   private final PlannerSettings settings;
@@ -54,8 +55,10 @@ public final class TxnPlanner {
   private ReconfigRule reconfigs = ReconfigRule.ALONE;
 
   /**
-   * @param rules decides who may do what
-   * @param sessions knows which sessions are alive
+   * Creates a planner.
+   *
+   * @param rules checks permissions
+   * @param sessions checks that sessions are alive
    */
   public TxnPlanner(AclRules rules, SessionCheck sessions, PlannerSettings settings) {
     QuotaLimits quotas = new QuotaLimits(settings.enforceQuota());
@@ -66,16 +69,16 @@ public final class TxnPlanner {
     this.nodes = new NodeRules(acls, sessions, quotas);
   }
 
-  /** Let the ensemble be changed, as this rule has it. */
+  /** Sets the validator for reconfig requests. */
   public void reconfigureBy(ReconfigRule rule) {
     reconfigs = rule;
   }
 
   /**
-   * Plan a request and add what it leads to to the pending changes.
+   * Prepares a request's transaction and adds its result to the outstanding changes.
    *
-   * @param zxid the transaction's zxid, one more than that of the last
-   * @param timeMs the wall clock, milliseconds since 1970
+   * @param zxid the transaction's zxid, one more than the previous one
+   * @param timeMs the wall-clock time in epoch milliseconds
    */
   public PlannedTxn plan(WriteRequest request, PendingChanges pending, long zxid, long timeMs) {
     TreeEdit edit = new TreeEdit(pending.image());
@@ -97,9 +100,10 @@ public final class TxnPlanner {
   }
 
   /**
-   * Planning only builds a new immutable image, so an unexpected exception leaves no state behind
-   * and fails just this request, with the error that Apache ZooKeeper uses for it. Opening and
-   * closing a session must not fail: the session table would no longer match the log.
+   * Prepares the transaction, turning an unexpected exception into a marshalling error as Apache
+   * ZooKeeper does. That is safe because preparing only builds a new immutable image. An exception
+   * in createSession or closeSession is rethrown, because the session table would no longer match
+   * the log.
    */
   private Txn planOrFail(PlanStep step) {
     WriteRequest request = step.request();
@@ -112,7 +116,8 @@ public final class TxnPlanner {
         throw e;
       }
       log.error(
-          "Failed to process a write request; the client gets a marshalling error op={} session=0x{}",
+          "Failed to process a write request; the client gets a marshalling error op={}"
+              + " session=0x{}",
           request.op(),
           Long.toHexString(request.sessionId()),
           e);
@@ -167,13 +172,15 @@ public final class TxnPlanner {
     } else if (body instanceof WriteRequest.Unreadable) {
       return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
     }
-    throw new IllegalStateException("request: " + op + " (expected: one that writes)");
+    throw new IllegalStateException(
+        "Cannot prepare a transaction for " + op + ", which is not a write operation");
   }
 
   private Txn multi(PlanStep step, List<Multi.Part> parts) {
     if (parts.size() > settings.limits().maxMultiOps()) {
       log.warn(
-          "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={} session=0x{}",
+          "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={}"
+              + " session=0x{}",
           ZooRequestLimits.MULTI_OPS,
           parts.size(),
           settings.limits().maxMultiOps(),
@@ -182,7 +189,8 @@ public final class TxnPlanner {
     }
     for (Multi.Part part : parts) {
       if (NullString.is(pathOf(part.op()))) {
-        return ErrorTxn.of(KeeperError.MARSHALLING_ERROR); // as Apache ZooKeeper, before any check
+        // Apache ZooKeeper also fails before any check
+        return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
       }
     }
     List<MultiTxn.Part> txns = new ArrayList<>(parts.size());
@@ -197,7 +205,8 @@ public final class TxnPlanner {
       long maxRecountedNodes = 2L * step.image().count() + EXTRA_RECOUNTED_NODES;
       if (step.edit().recountedNodes() > maxRecountedNodes) {
         log.warn(
-            "Rejected a multi that creates too many quotas on large subtrees; create them in separate requests recountedNodes={} limit={} session=0x{}",
+            "Rejected a multi that creates too many quotas on large subtrees; create them in"
+                + " separate requests recountedNodes={} limit={} session=0x{}",
             step.edit().recountedNodes(),
             maxRecountedNodes,
             Long.toHexString(step.request().sessionId()));
@@ -205,7 +214,7 @@ public final class TxnPlanner {
       }
       if (txn instanceof ErrorTxn error) {
         if (error.err() == KeeperError.MARSHALLING_ERROR.code()) {
-          return error; // a null in an ACL fails the request, not the operation
+          return error; // a null in an ACL fails the whole request
         }
         failed = i;
         txns.add(errorPart(txn));
@@ -235,8 +244,8 @@ public final class TxnPlanner {
 
   private Txn closeSession(PlanStep step) {
     List<String> paths = step.pending().ephemeralsOf(step.request().sessionId());
-    // Here and not by the transaction's effect alone: without the list, the effect would look for
-    // the session's nodes in the applied tree, which lacks those that are still pending.
+    // Delete them here. If the transaction does not list the paths, applying it would consult only
+    // the applied tree and miss the ephemerals that are still outstanding.
     for (String path : paths) {
       step.edit().delete(path, step.zxid());
     }

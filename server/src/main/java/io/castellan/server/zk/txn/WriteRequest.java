@@ -5,31 +5,29 @@ import io.castellan.zk.protocol.data.Id;
 import java.util.List;
 
 /**
- * A request that changes something.
+ * A write request from a client or from the server itself.
  *
- * @param sessionId of whom
- * @param cxid the client's number for the request; 0 when a server made it
- * @param op the operation
+ * @param sessionId the requesting session
+ * @param cxid the client's xid, or 0 if the server created the request
  * @param body the operation's request record
- * @param identities who asks
+ * @param identities the client's authenticated ids
  */
 public record WriteRequest(long sessionId, int cxid, OpCode op, Object body, List<Id> identities) {
-  /** The end of a session, asked for by the client or decided by the server. */
+  /** Returns a closeSession request, for either a client's close or an expiry. */
   public static WriteRequest closeSession(long sessionId, int cxid) {
     return new WriteRequest(sessionId, cxid, OpCode.CLOSE_SESSION, NoBody.INSTANCE, List.of());
   }
 
-  /** The body of an operation that has none. */
+  /** The body of an operation that has no fields. */
   public enum NoBody {
-    /** The only one. */
     INSTANCE
   }
 
   /**
-   * A body whose bytes are not those of the operation. A client has sent them to a learner of the
-   * original, which passes on what it has not read.
+   * A request body that could not be decoded. An Apache ZooKeeper learner forwards client writes to
+   * the leader without decoding them.
    *
-   * @param bytes as they came
+   * @param bytes the body as received
    */
   public record Unreadable(byte[] bytes) {}
 }

@@ -1,14 +1,13 @@
 /**
- * Planning: from what a client asks to what will stand in the log.
+ * Turns client write requests into transactions, as Apache ZooKeeper's PrepRequestProcessor does.
  *
- * <p>Core. {@link io.castellan.server.zk.txn.TxnPlanner} checks a request against the tree as it
- * will be once everything outstanding is committed ({@link
- * io.castellan.server.zk.txn.PendingChanges}), and turns it into a transaction whose values no
- * longer depend on anything: the final path, the new versions, the identities filled in.
+ * <p>This package is pure logic. {@link io.castellan.server.zk.txn.TxnPlanner} validates a request
+ * against the tree with all outstanding changes applied ({@link
+ * io.castellan.server.zk.txn.PendingChanges}) and produces an idempotent transaction that holds the
+ * final path, the new versions and the resolved ACL.
  *
- * <p>What looks wrong and is right: a request that fails gets a transaction too, and a zxid. Every
- * server of an ensemble then counts alike, and a client sees its failure no earlier than the
- * transactions before it.
+ * <p>A failed request deliberately gets a transaction and a zxid too. All servers then count zxids
+ * alike, and a client sees the failure only after the transactions that precede it.
  */
 @NullMarked
 package io.castellan.server.zk.txn;

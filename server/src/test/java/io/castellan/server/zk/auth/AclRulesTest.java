@@ -15,6 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/** Tests ACL validation and permission checks with the built-in authentication schemes. */
 class AclRulesTest {
   private static final int ALL = 31;
   private static final AclRules RULES =
@@ -24,7 +25,7 @@ class AclRulesTest {
               List.of(new IpScheme(), DigestScheme.DEFAULT, new SaslScheme("anyone-known"))));
 
   @Test
-  void comparesAddressesByTheirFirstBits() {
+  void ipSchemeMatchesByCidrPrefix() {
     assertTrue(ip("10.1.2.3", "10.1.2.3"));
     assertTrue(ip("10.1.2.3", "10.1.0.0/16"));
     assertTrue(ip("10.1.2.3", "0.0.0.0/0"));
@@ -38,7 +39,7 @@ class AclRulesTest {
   }
 
   @Test
-  void storesOnlyWhatASchemeUnderstands() {
+  void acceptsOnlyIdsValidForTheirScheme() {
     for (String valid : new String[] {"10.0.0.1", "10.0.0.0/8", "::1", "fe80::/10"}) {
       assertTrue(isStored(new Id("ip", valid)), valid);
     }
@@ -56,7 +57,7 @@ class AclRulesTest {
   }
 
   @Test
-  void replacesAuthByWhatSaysWhoSomebodyIs() {
+  void expandsAuthSchemeToAuthenticatedIds() {
     List<Id> own = List.of(new Id("ip", "::1"), new Id("digest", "u:h"), new Id("sasl", "bob"));
     assertEquals(
         List.of(new Acl(1, new Id("digest", "u:h")), new Acl(1, new Id("sasl", "bob"))),
@@ -65,7 +66,7 @@ class AclRulesTest {
   }
 
   @Test
-  void letsSaslUsersInByNameByTheNameOfAllAndTheSuperUserEverywhere() {
+  void saslSchemeMatchesExactNameAnyUserIdAndSuperUser() {
     assertTrue(sasl("bob", "bob"));
     assertFalse(sasl("bob", "alice"));
     assertTrue(sasl("bob", "anyone-known"));
@@ -73,17 +74,17 @@ class AclRulesTest {
   }
 
   @Test
-  void asksNothingOfTheSuperUserNorOfAnybodyWhenAclsAreSkipped() {
+  void superUserAndSkipAclBypassPermissionChecks() {
     List<Acl> closed = List.of(new Acl(ALL, new Id("digest", "a:b")));
     assertFalse(RULES.allows(closed, Permission.READ, List.of(new Id("ip", "::1"))));
     assertTrue(RULES.allows(closed, Permission.READ, List.of(DigestScheme.SUPER)));
-    // As stock servers forward who has come by a certificate.
+    // Apache ZooKeeper forwards an X.509 super user in this form.
     assertTrue(RULES.allows(closed, Permission.ADMIN, List.of(new Id("super", "CN=admin"))));
     assertTrue(new AclRules(true, AuthSchemes.DEFAULT).allows(closed, Permission.READ, List.of()));
   }
 
   @Test
-  void hashesNamesAndPasswordsAsStock() {
+  void digestMatchesApacheZooKeeper() {
     DigestScheme scheme = new DigestScheme("SHA1", "super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");
     assertEquals(
         List.of(new Id("digest", "alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=")),
@@ -94,7 +95,7 @@ class AclRulesTest {
   }
 
   @Test
-  void anEnsembleSendsAwayWhoMeansAnother() {
+  void ensembleSchemeRejectsOtherEnsembleName() {
     EnsembleScheme scheme = new EnsembleScheme(Set.of("blue"));
     assertEquals(List.of(), scheme.prove(bytes("blue"), "::1"));
     assertEquals(List.of(), scheme.prove(bytes(""), "::1"));

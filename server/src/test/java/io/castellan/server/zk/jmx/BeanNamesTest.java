@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests the object names of the ZooKeeper MBeans. */
 class BeanNamesTest {
   @Test
-  void areThoseOfStock() {
+  void objectNamesMatchApacheZooKeeper() {
     BeanNames alone = BeanNames.standalone(2181);
     assertEquals(
         "org.apache.ZooKeeperService:name0=StandaloneServer_port2181", alone.server().toString());
@@ -24,7 +25,7 @@ class BeanNamesTest {
   }
 
   @Test
-  void quoteWhatHasColons() {
+  void quotesIpv6Addresses() {
     assertEquals(
         "\"0:0:0:0:0:0:0:1\"",
         BeanNames.standalone(1).connection("/0:0:0:0:0:0:0:1:4711", 1).getKeyProperty("name2"));

@@ -55,16 +55,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * ZooKeeper's client protocol, from framing to the tree. Decoding may only fail with a {@link
- * JuteException}, every decoded request gets a response, and the transactions that result must
- * replay to the same tree.
+ * Fuzzes ZooKeeper's client protocol from framing to the data tree. Decoding may fail only with a
+ * {@link JuteException}, every decoded request must get a response, and the resulting transactions
+ * must replay to the same tree.
  *
- * <p>Input: a stream of request frames, sent in an open session.
+ * <p>The input is a stream of request frames, sent in an open session.
  */
 class ClientWireFuzzTest implements FuzzTarget {
   private static final RequestTable REQUESTS = new RequestTable();
 
-  /** Decoders that the request table does not reach. The broker's ZooKeeper client uses most. */
+  /** Decoders that no request handler uses. The broker's ZooKeeper client uses most of them. */
   private static final List<Consumer<JuteReader>> OTHER_DECODERS =
       List.of(
           Connect.Request::read,
@@ -193,7 +193,7 @@ class ClientWireFuzzTest implements FuzzTarget {
       int selector = reader.readByte("decoder");
       OTHER_DECODERS.get(Math.floorMod(selector, OTHER_DECODERS.size())).accept(reader);
     } catch (JuteException rejected) {
-      // Anything else is a finding.
+      // Any other exception is a bug and fails the test.
     }
   }
 

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The whole server behind its connections on a disk that fails: what clients have been told is
- * there after a crash at every moment, and after each single operation of the disk has failed.
+ * Tests that acknowledged writes survive a crash at every disk operation, and the failure of any
+ * single disk operation. It runs the whole server, without sockets, on a simulated disk.
  */
 class CrashedServerTest {
   private static final int ROUNDS = 10;
@@ -39,14 +39,14 @@ class CrashedServerTest {
 
   @TempDir Path scratch;
 
-  /** How many creates, and how many writes of one node, a client has been told of by when. */
+  /** The number of creates and setData requests that have been acknowledged to clients. */
   private record Told(int creates, int sets) {}
 
   private final TreeMap<Integer, Told> told = new TreeMap<>();
   private int directories;
 
   @Test
-  void keepsWhatClientsWereToldThroughACrashAtEveryMoment() throws IOException {
+  void ackedWritesSurviveCrashAtEveryDiskOperation() throws IOException {
     long seed = 11;
     FaultyDisk disk = FaultyDisk.over(directory());
     live(disk, seed);
@@ -55,18 +55,18 @@ class CrashedServerTest {
       replay.advanceTo(moment);
       Path killed = directory();
       replay.afterKill(killed);
-      check(killed, moment, "killed, seed " + seed);
+      check(killed, moment, "process killed, seed " + seed);
       for (long chance = 0; chance < 2; chance++) {
         Path cut = directory();
         replay.afterPowerCut(seed * 100 + chance, cut);
-        check(cut, moment, "power cut, seed " + seed + ", chance " + chance);
+        check(cut, moment, "power loss, seed " + seed + ", attempt " + chance);
       }
     }
     assertEquals(new Told(creates(ROUNDS), ROUNDS), told.lastEntry().getValue());
   }
 
   @Test
-  void keepsWhatClientsWereToldBeforeTheDiskFailed() throws IOException {
+  void ackedWritesSurviveFailureOfAnyDiskOperation() throws IOException {
     FaultyDisk whole = FaultyDisk.over(directory());
     live(whole, 13);
     long changes = whole.count(FileOperation.changes());
@@ -80,7 +80,7 @@ class CrashedServerTest {
     }
   }
 
-  /** Serves two clients until all is done or the log fails. */
+  /** Runs two clients' writes until they finish or the transaction log fails. */
   private void live(FaultyDisk disk, long seed) {
     Random random = new Random(seed);
     ManualClock clock = new ManualClock();
@@ -89,7 +89,7 @@ class CrashedServerTest {
     try {
       files = open(disk.root(), clock);
     } catch (StorageException failed) {
-      return; // it has not started
+      return; // startup failed
     }
     try {
       files.recover(tree);
@@ -116,7 +116,10 @@ class CrashedServerTest {
     }
   }
 
-  /** How many creates there are before a round: few and many by turns. */
+  /**
+   * Returns the number of creates before the given round. Rounds alternate between few and many
+   * creates.
+   */
   private static int creates(int round) {
     return round / 2 * 30 + round % 2 * 2;
   }
@@ -137,7 +140,7 @@ class CrashedServerTest {
   }
 
   private void check(Path directory, int moment, String how) {
-    String what = how + ", moment " + moment;
+    String what = how + ", step " + moment;
     ZnodeTree tree = tree();
     ManualClock clock = new ManualClock();
     try (DataDirectories files = open(directory, clock)) {

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What clients are told, and what not, once the log cannot be forced any more. */
+/** Tests that clients see nothing of a transaction whose fsync failed. */
 class DiskFailureTest {
   private final StorageException full =
       StorageException.failed(
@@ -24,7 +24,7 @@ class DiskFailureTest {
   private final DrivenServer server = new DrivenServer();
 
   @Test
-  void nothingIsAcknowledgedThatTheDiskHasNotTaken() {
+  void doesNotAcknowledgeWriteWhenFsyncFails() {
     var client = opened();
     client.ask(1, OpCode.CREATE, new Create.Request("/kept", null, Acl.OPEN, 0)::write);
     server.settle();
@@ -33,12 +33,13 @@ class DiskFailureTest {
     client.ask(3, OpCode.GET_DATA, new GetData.Request("/lost", false)::write);
     server.failDisk(full);
     assertSame(full, assertThrows(StorageException.class, server::settle));
-    assertEquals(List.of(0), client.errors(), "neither the write nor the read behind it");
+    assertEquals(
+        List.of(0), client.errors(), "neither the write nor the read after it gets a response");
     assertEquals(kept, server.ensemble.tree().lastZxid());
   }
 
   @Test
-  void anotherClientDoesNotSeeWhatTheDiskHasNotTaken() {
+  void otherClientsDoNotSeeWriteWhenFsyncFails() {
     var writer = opened();
     var reader = opened();
     reader.ask(1, OpCode.EXISTS, new GetData.Request("/lost", true)::write);
@@ -53,7 +54,7 @@ class DiskFailureTest {
   }
 
   @Test
-  void aSessionThatTheDiskHasNotTakenIsNotOpened() {
+  void doesNotCreateSessionWhenFsyncFails() {
     var client = server.connect().open(10_000);
     server.failDisk(full);
     assertThrows(StorageException.class, server::settle);

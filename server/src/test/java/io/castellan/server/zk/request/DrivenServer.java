@@ -43,8 +43,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole server behind its connections, on the thread and the clock of a test: nothing runs, is
- * forced or times out unless the test says so.
+ * A complete ZooKeeper server without sockets, driven by the test's thread and a manual clock. No
+ * task, fsync or timeout runs unless the test triggers it.
  */
 final class DrivenServer implements SessionEnd {
   static final int TICK_MS = 2000;
@@ -75,10 +75,10 @@ final class DrivenServer implements SessionEnd {
   }
 
   /**
-   * One on a disk.
+   * Creates a server backed by data directories.
    *
-   * @param tree recovered from it
-   * @param snapCount a snapshot is due after half as many transactions
+   * @param tree the tree recovered from those directories
+   * @param snapCount a snapshot is taken after half this many transactions
    */
   DrivenServer(ManualClock clock, DataDirectories disk, ZnodeTree tree, int snapCount) {
     this(clock, ZooThrottle.NONE, tree, disk.log(), disk::writeSnapshot, snapCount);
@@ -140,26 +140,26 @@ final class DrivenServer implements SessionEnd {
     }
   }
 
-  /** Run what is due and queued on the ensemble lane, but force nothing. */
+  /** Runs the ensemble lane's queued and due tasks without letting the log fsync. */
   void think() {
     while (lane.runOnce() > 0) {
-      // until nothing is left
+      // run until the lane is idle
     }
   }
 
-  /** Run everything, forces included, until nothing is left. */
+  /** Runs all lanes, including fsyncs, until they are idle. */
   void settle() {
     while (step()) {
-      // until nothing is left
+      // run until all lanes are idle
     }
   }
 
-  /** Run what is queued on each lane; false when nothing was. */
+  /** Runs each lane's queued tasks once. Returns false if there were none. */
   boolean step() {
     return lane.runOnce() + logLane.runOnce() + snapshotLane.runOnce() > 0;
   }
 
-  /** Let time pass a tick at a time, with everything done that comes due. */
+  /** Advances the clock in steps of half a tick, running all due tasks after each step. */
   void pass(long ms) {
     long left = ms;
     while (left > 0) {
@@ -170,17 +170,17 @@ final class DrivenServer implements SessionEnd {
     }
   }
 
-  /** From now on nothing more reaches the disk: the next force fails, and whatever follows it. */
+  /** Makes the next fsync and all later ones fail. */
   void failDisk(StorageException failure) {
     memory.failure = failure;
   }
 
-  /** Something that has connected. */
+  /** Opens a connection without a session. */
   TestClient connect() {
     return new TestClient();
   }
 
-  /** One connection, and all that it was told. */
+  /** A test connection that records all responses and watch events. */
   final class TestClient implements ClientPort {
     final List<ReplyHeader> replies = new ArrayList<>();
     final List<Outgoing> events = new ArrayList<>();
@@ -206,10 +206,10 @@ final class DrivenServer implements SessionEnd {
       return this;
     }
 
-    /** Its session, once it has one. */
+    /** Returns the connect response, failing the test if none has arrived. */
     Connect.Response session() {
       if (session == null) {
-        throw new AssertionError("no session yet");
+        throw new AssertionError("No connect response has been received");
       }
       return session;
     }
@@ -217,12 +217,12 @@ final class DrivenServer implements SessionEnd {
     void ask(int xid, OpCode op, Consumer<JuteWriter> body) {
       RequestHandler<?> handler = requests.find(op);
       if (handler == null) {
-        throw new AssertionError("no handler of " + op);
+        throw new AssertionError("No handler for " + op);
       }
       ask(xid, op, handler, body);
     }
 
-    /** Something that no release knows. */
+    /** Sends a request with an unknown opcode. */
     void askUnknown(int xid) {
       ask(xid, OpCode.ERROR, Refusal.UNKNOWN, writer -> {});
     }
@@ -299,7 +299,7 @@ final class DrivenServer implements SessionEnd {
     }
   }
 
-  /** A log that is forced as soon as it is asked to be. */
+  /** An in-memory transaction log whose fsync returns immediately. */
   private static final class MemoryLog implements TxnLogWriter {
     final List<LoggedTxn> txns = new ArrayList<>();
     @Nullable StorageException failure;

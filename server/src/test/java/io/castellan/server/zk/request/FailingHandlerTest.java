@@ -15,12 +15,12 @@ import io.castellan.zk.protocol.message.Sync;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** An unexpected exception in a request handler does not stop the ensemble lane. */
+/** Tests that an unexpected exception in a request handler does not stop the ensemble lane. */
 class FailingHandlerTest {
   private final DrivenServer server = new DrivenServer();
 
   @Test
-  void aFailingReadGetsAnErrorAndTheConnectionStays() {
+  void failingReadReturnsErrorAndKeepsConnectionOpen() {
     DrivenServer.TestClient client = server.connect().open(10_000);
     client.ask(1, OpCode.SYNC, new FailingRead(), new Sync.Request("/")::write);
     client.ping();
@@ -31,7 +31,7 @@ class FailingHandlerTest {
   }
 
   @Test
-  void aCommittedWriteIsNotReportedAsFailed() {
+  void committedWriteIsNotReportedAsFailed() {
     DrivenServer.TestClient client = server.connect().open(10_000);
     DrivenServer.TestClient other = server.connect().open(10_000);
     client.ask(

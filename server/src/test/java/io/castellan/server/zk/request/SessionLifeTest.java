@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** When sessions begin, move, live on and end, on a clock that the test moves. */
+/** Tests session creation, reconnection and expiry with a manual clock. */
 class SessionLifeTest {
   private static final int TIMEOUT_MS = 10_000;
   private static final int EPHEMERAL = 1;
@@ -24,7 +24,7 @@ class SessionLifeTest {
   private final DrivenServer server = new DrivenServer();
 
   @Test
-  void aSessionThatSpeaksLivesAndOneThatDoesNotEndsATickLaterAtMost() {
+  void activeSessionSurvivesAndIdleSessionExpires() {
     var talker = opened();
     var silent = opened();
     for (int i = 0; i < 5; i++) {
@@ -38,7 +38,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void theWallClockMayJumpByHoursEitherWayAndNoSessionNoticesIt() {
+  void wallClockJumpsDoNotAffectSessionExpiry() {
     var talker = opened();
     var silent = opened();
     for (long hours : new long[] {5, -11, 24 * 365, -24 * 365}) {
@@ -47,18 +47,18 @@ class SessionLifeTest {
       talker.ping();
       server.settle();
     }
-    assertFalse(talker.closed, "the jumps are no time that has passed");
+    assertFalse(talker.closed, "wall clock jumps must not expire a session");
     assertFalse(silent.closed);
     server.pass(TIMEOUT_MS + DrivenServer.TICK_MS);
-    assertTrue(silent.closed, "nor do they add any");
+    assertTrue(silent.closed, "wall clock jumps must not extend a session");
   }
 
   @Test
-  void aServerThatWasStoppedForHoursEndsOnlyTheSessionsThatStaySilent() {
+  void longServerPauseExpiresOnlySessionsThatStayIdle() {
     var talker = opened();
     var silent = opened();
     server.clock.advanceMs(TimeUnit.HOURS.toMillis(3));
-    server.settle(); // wakes up, with the ping not read yet
+    server.settle(); // resumes before the ping has been read
     assertFalse(talker.closed);
     talker.ping();
     server.pass(TIMEOUT_MS);
@@ -69,7 +69,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void aSessionIsClosedOnceHoweverOftenItIsAskedFor() {
+  void repeatedCloseSessionLogsOneTransaction() {
     var client = opened();
     client.ask(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, EPHEMERAL)::write);
     client.ask(2, OpCode.CLOSE_SESSION, writer -> {});
@@ -81,7 +81,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void aSessionThatExpiresWhileItIsClosedIsClosedOnce() {
+  void closeSessionRacingWithExpiryLogsOneTransaction() {
     var client = opened();
     server.clock.advanceMs(TIMEOUT_MS + DrivenServer.TICK_MS);
     server.pass(1);
@@ -92,10 +92,10 @@ class SessionLifeTest {
   }
 
   @Test
-  void whoComesBackWhileTheSessionEndsIsToldThatItIsOver() {
+  void reconnectToClosingSessionReportsItExpired() {
     var first = opened();
     first.ask(1, OpCode.CLOSE_SESSION, writer -> {});
-    server.think(); // planned, not forced
+    server.think(); // prepared but not yet fsynced
     var second = server.connect().resume(first.session());
     server.settle();
     assertEquals(0, second.session().sessionId());
@@ -105,7 +105,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void aWrongPasswordDisturbsNobody() {
+  void wrongPasswordDoesNotDisconnectSessionOwner() {
     var owner = opened();
     byte[] wrong = owner.session().password().clone();
     wrong[3]++;
@@ -123,7 +123,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void theLastConnectionHasTheSession() {
+  void latestConnectionOwnsSession() {
     var first = opened();
     first.ask(1, OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, EPHEMERAL)::write);
     var second = server.connect().resume(first.session());
@@ -132,11 +132,11 @@ class SessionLifeTest {
     assertEquals(first.session().sessionId(), second.session().sessionId());
     second.ask(1, OpCode.GET_DATA, new GetData.Request("/a", false)::write);
     server.settle();
-    assertEquals(List.of(0), second.errors(), "what the first had sent before has been done");
+    assertEquals(List.of(0), second.errors(), "the first connection's write was applied");
   }
 
   @Test
-  void aSessionOutlivesItsConnectionUntilItsTimeIsOver() {
+  void sessionOutlivesConnectionUntilTimeout() {
     var first = opened();
     first.disconnect();
     server.pass(TIMEOUT_MS - 1000);
@@ -151,7 +151,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void aNewConnectionNegotiatesTheTimeoutAnew() {
+  void reconnectRenegotiatesSessionTimeout() {
     var first = server.connect().open(1);
     server.settle();
     assertEquals(2 * DrivenServer.TICK_MS, first.session().timeoutMs());
@@ -164,13 +164,16 @@ class SessionLifeTest {
                     0, 0, Integer.MAX_VALUE, old.sessionId(), old.password(), null));
     server.settle();
     assertEquals(20 * DrivenServer.TICK_MS, second.session().timeoutMs());
-    assertEquals(null, second.session().readOnly(), "who did not send the flag gets none");
+    assertEquals(
+        null,
+        second.session().readOnly(),
+        "the response omits the read-only flag if the request did");
     server.pass(19 * DrivenServer.TICK_MS);
     assertFalse(second.closed);
   }
 
   @Test
-  void watchesThatAreSetAgainTellWhatWasMissed() {
+  void setWatchesSendsMissedEvents() {
     var first = opened();
     first.ask(1, OpCode.CREATE, new Create.Request("/w", null, Acl.OPEN, 0)::write);
     server.settle();
@@ -185,14 +188,14 @@ class SessionLifeTest {
         OpCode.SET_WATCHES,
         new SetWatches.Request(seen, List.of("/w"), List.of("/new"), List.of("/w"))::write);
     server.settle();
-    assertEquals(1, back.events.size(), "the child; the data is as it was");
+    assertEquals(1, back.events.size(), "only the child watch fires; the data is unchanged");
     other.ask(2, OpCode.CREATE, new Create.Request("/new", null, Acl.OPEN, 0)::write);
     server.settle();
     assertEquals(2, back.events.size());
   }
 
   @Test
-  void xidsAreTheClientsOwnAndMayWrap() {
+  void echoesClientXidsEvenIfTheyWrapOrRepeat() {
     var client = opened();
     int[] xids = {Integer.MAX_VALUE - 1, Integer.MAX_VALUE, 1, 2, Integer.MIN_VALUE, 7, 7};
     for (int xid : xids) {
@@ -208,7 +211,7 @@ class SessionLifeTest {
   }
 
   @Test
-  void whatIsSentBeforeTheSessionStandsIsDoneWhenItDoes() {
+  void requestsPipelinedAfterConnectRunOnceSessionExists() {
     var eager = server.connect();
     eager.open(TIMEOUT_MS);
     eager.ask(1, OpCode.CREATE, new Create.Request("/eager", null, Acl.OPEN, EPHEMERAL)::write);

@@ -17,53 +17,55 @@ import io.castellan.zk.protocol.message.GetData;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests the connection throttle and the request throttle. */
 class ThrottleTest {
   private static final int THROTTLED = -127;
   private static final int UNIMPLEMENTED = -6;
   private static final int TIMEOUT_MS = 10_000;
 
   @Test
-  void tokensRunOutAndComeBackWithTime() {
+  void tokenBucketDrainsAndRefillsOverTime() {
     ConnectionThrottle throttle = connections(3, -1, 0, 1, 1);
     assertTrue(throttle.admits(OPEN, 0));
     assertTrue(throttle.admits(RESUME, 0));
     assertTrue(throttle.admits(OPEN, 1));
     assertFalse(throttle.admits(OPEN, 5));
     assertEquals(3, throttle.used());
-    assertTrue(throttle.admits(OPEN, 15), "one token after ten milliseconds");
+    assertTrue(throttle.admits(OPEN, 15), "one token is refilled after ten milliseconds");
     assertFalse(throttle.admits(OPEN, 15));
     assertTrue(throttle.admits(OPEN, 10_000));
-    assertEquals(1, throttle.used(), "there are never more than fit");
+    assertEquals(1, throttle.used(), "refilling stops at the bucket's capacity");
   }
 
   @Test
-  void openingMayCostMoreThanTakingUp() {
+  void newSessionCanCostMoreTokensThanReconnect() {
     ConnectionThrottle throttle = connections(5, -1, 0, 3, 2);
     assertTrue(throttle.admits(OPEN, 0));
     assertFalse(throttle.admits(OPEN, 0));
     assertTrue(throttle.admits(RESUME, 0));
     assertFalse(throttle.admits(RESUME, 0));
     assertEquals(5, throttle.used());
-    assertTrue(throttle.admits(OPEN_LOCAL, 10), "the one that has come back is enough");
+    assertTrue(throttle.admits(OPEN_LOCAL, 10), "one refilled token is enough for a local session");
   }
 
   @Test
-  void anEmptyBucketTurnsAwayAGrowingShareAtRandom() {
+  void emptyBucketRaisesDropProbability() {
     ConnectionThrottle throttle = connections(1, 0, 0.5, 1, 1);
     assertTrue(throttle.admits(OPEN, 0));
     assertFalse(throttle.admits(OPEN, 1));
     assertFalse(throttle.admits(OPEN, 2));
     assertTrue(throttle.refusedShare() > 0);
-    assertFalse(throttle.admits(OPEN, 4), "by chance, which is on the refusing side here");
+    assertFalse(throttle.admits(OPEN, 4), "the fixed random value is below the drop probability");
     double most = throttle.refusedShare();
     for (int ms = 1000; ms < 40_000; ms += 1000) {
       throttle.admits(OPEN, ms);
     }
-    assertTrue(throttle.refusedShare() < most, "and fewer once there are tokens again");
+    assertTrue(
+        throttle.refusedShare() < most, "the drop probability falls once tokens are refilled");
   }
 
   @Test
-  void whoComesWhenThereAreNoTokensIsClosedWithoutAnAnswer() {
+  void throttledConnectionIsClosedWithoutResponse() {
     DrivenServer server =
         new DrivenServer(
             new ZooThrottle(
@@ -79,7 +81,7 @@ class ThrottleTest {
   }
 
   @Test
-  void requestsBeyondTheLimitWaitInTheirOrder() {
+  void requestsOverLimitWaitInOrder() {
     DrivenServer server = limited(new ZooThrottle.Requests(2, true, true, false, 0));
     var client = opened(server);
     for (int xid = 1; xid <= 20; xid++) {
@@ -97,7 +99,7 @@ class ThrottleTest {
   }
 
   @Test
-  void oneThatHasWaitedTooLongIsAnsweredWithAnError() {
+  void requestThatWaitsTooLongFailsWithThrottledOp() {
     DrivenServer server = limited(new ZooThrottle.Requests(1, true, true, false, 500));
     var client = opened(server);
     write(client, 1);
@@ -110,7 +112,7 @@ class ThrottleTest {
   }
 
   @Test
-  void oneThatNobodyWaitsForIsDropped() {
+  void dropsQueuedRequestOfClosedConnection() {
     DrivenServer server = limited(new ZooThrottle.Requests(1, true, true, false, 0));
     var busy = opened(server);
     var leaving = opened(server);
@@ -119,12 +121,12 @@ class ThrottleTest {
     leaving.disconnect();
     int before = server.log.size();
     server.settle();
-    assertEquals(before + 1, server.log.size(), "the write of the one that has stayed");
+    assertEquals(before + 1, server.log.size(), "only the connected client's write is logged");
     assertEquals(List.of(0), busy.errors());
   }
 
   @Test
-  void oneThatHasWaitedForLongerThanItsSessionEndsTheConnection() {
+  void requestQueuedLongerThanSessionTimeoutClosesConnection() {
     DrivenServer server = limited(new ZooThrottle.Requests(1, true, true, true, 0));
     var client = opened(server);
     write(client, 1);
@@ -136,7 +138,7 @@ class ThrottleTest {
   }
 
   @Test
-  void nothingOvertakesARequestThatWasPassedOver() {
+  void requestsAfterDroppedRequestAreNotExecuted() {
     DrivenServer server = limited(new ZooThrottle.Requests(1, true, false, true, 0));
     var busy = server.connect().open(40_000);
     var client = opened(server);
@@ -146,16 +148,16 @@ class ThrottleTest {
     server.clock.advanceMs(TIMEOUT_MS - 1);
     write(client, 2);
     server.think();
-    server.clock.advanceMs(2); // the first has waited for too long now, the second has not
+    server.clock.advanceMs(2); // only the first write has now waited too long
     int before = server.log.size();
     server.settle();
     assertTrue(client.closed);
     assertEquals(List.of(), client.errors());
-    assertEquals(before + 1, server.log.size(), "the write of the other client");
+    assertEquals(before + 1, server.log.size(), "only the other client's write is logged");
   }
 
   @Test
-  void anOperationThatIsUnknownIsRefusedAsOneHoweverLongItHasWaited() {
+  void unknownOpcodeReturnsUnimplementedEvenWhenOverdue() {
     DrivenServer server = limited(new ZooThrottle.Requests(1, true, true, false, 500));
     var client = opened(server);
     write(client, 1);
@@ -168,14 +170,15 @@ class ThrottleTest {
   }
 
   @Test
-  void aSessionThatEndsBetweenTwoCommitsOfOneForceTakesItsNodesAlong() {
+  void closeSessionReleasedMidBatchDeletesOutstandingEphemeral() {
     DrivenServer server = limited(new ZooThrottle.Requests(2, true, true, false, 0));
     var other = opened(server);
     var leaving = opened(server);
     write(other, 1);
     leaving.ask(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
     leaving.ask(2, OpCode.CLOSE_SESSION, nothing -> {});
-    server.settle(); // the first answer lets the third in, while the second is not applied
+    // the first response releases closeSession before the create is applied
+    server.settle();
     assertTrue(leaving.closed);
     assertNull(server.ensemble.tree().image().find("/e"));
   }

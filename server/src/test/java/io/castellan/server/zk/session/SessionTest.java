@@ -8,11 +8,12 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests session ids, passwords and expiry. */
 class SessionTest {
   private static final int TICK_MS = 2000;
 
   @Test
-  void passwordsAreThoseThatEveryStockServerWorksOut() {
+  void sessionPasswordsMatchApacheZooKeeper() {
     assertEquals("054cc74a37327db215e702e20c73f005", password(0x1L));
     assertEquals("054cc74a37327db215e702e20c73f005", password(0x0100000000000001L));
     assertEquals("a92640a4827d6d902f083af59bfe0570", password(0x01017a2b3c4d0000L));
@@ -21,7 +22,7 @@ class SessionTest {
   }
 
   @Test
-  void numbersCarryTheServerAndNeverRepeat() {
+  void sessionIdsContainServerIdAndIncrease() {
     SessionIds ids = new SessionIds(3, 1_700_000_000_000L);
     long first = ids.next();
     assertEquals(3, first >>> 56);
@@ -29,7 +30,7 @@ class SessionTest {
   }
 
   @Test
-  void sessionsExpireWithinATickAfterTheirTimeout() {
+  void sessionExpiresWithinOneTickOfTimeout() {
     SessionTracker tracker = new SessionTracker(TICK_MS);
     Session session = tracker.add(7, 5000, 100);
     assertEquals(List.of(), tracker.expired(5100));
@@ -38,7 +39,7 @@ class SessionTest {
   }
 
   @Test
-  void aSignOfLifeMovesTheDeadlineAndNeverBack() {
+  void touchOnlyMovesDeadlineForward() {
     SessionTracker tracker = new SessionTracker(TICK_MS);
     Session session = tracker.add(7, 5000, 0);
     tracker.touch(session, 4000);
@@ -48,7 +49,7 @@ class SessionTest {
   }
 
   @Test
-  void aClosingSessionNeitherExpiresNorRevives() {
+  void closingSessionCannotExpireOrBeRenewed() {
     SessionTracker tracker = new SessionTracker(TICK_MS);
     Session session = tracker.add(7, 5000, 0);
     tracker.setClosing(session);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests the compact encoding of znode names. */
 class NodeNameTest {
   private static final List<String> NAMES =
       List.of(
@@ -23,7 +24,7 @@ class NodeNameTest {
           "ÿ");
 
   @Test
-  void givesBackEveryStringEvenOneThatIsNoText() {
+  void roundTripsAnyStringIncludingUnpairedSurrogates() {
     for (String name : NAMES) {
       byte[] bytes = NodeName.of("/x/" + name + "/y", 3, 3 + name.length());
       assertEquals(name, NodeName.text(bytes));
@@ -33,7 +34,7 @@ class NodeNameTest {
   }
 
   @Test
-  void isTheSameAsItsOwnTextOnly() {
+  void encodedNameMatchesOnlyItsOwnString() {
     for (String name : NAMES) {
       byte[] bytes = NodeName.of(name, 0, name.length());
       for (String other : NAMES) {

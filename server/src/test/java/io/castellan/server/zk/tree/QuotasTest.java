@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/** Tests how the data tree tracks quota usage. */
 class QuotasTest {
   private static final String HARD = "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=4";
 
   private final TreeEdit edit = new TreeEdit(TreeImage.empty(TreeRules.DEFAULT));
 
   @Test
-  void countsWhatIsThereAndWhatComesAndGoes() {
+  void tracksUsageAcrossCreateSetDataAndDelete() {
     create("/a", "123");
     create("/a/b", "45");
     quota("/a", "count=9,bytes=9");
@@ -32,7 +33,7 @@ class QuotasTest {
   }
 
   @Test
-  void countsForTheNearestQuotaOnly() {
+  void chargesOnlyNearestQuota() {
     create("/a", "");
     create("/a/b", "");
     quota("/a", "count=9,bytes=9");
@@ -43,7 +44,7 @@ class QuotasTest {
   }
 
   @Test
-  void countsBelowAPathThatOnlyBeginsLikeTheServersOwn() {
+  void tracksQuotaOnPathWithZookeeperPrefix() {
     create("/zookeepers", "");
     quota("/zookeepers", "count=9,bytes=9");
     create("/zookeepers/one", "1");
@@ -51,7 +52,7 @@ class QuotasTest {
   }
 
   @Test
-  void stopsWhenTheLimitsAreGone() {
+  void stopsTrackingWhenLimitsZnodeIsDeleted() {
     create("/a", "");
     quota("/a", "count=9,bytes=9");
     edit.delete(Quotas.limitsPath("/a"), 5);
@@ -61,7 +62,7 @@ class QuotasTest {
   }
 
   @Test
-  void knowsHardLimitsBehindWhatHidesThemFromOldReleases() {
+  void parsesHardLimitsAfterCompatibilitySeparator() {
     create("/a", "12345");
     quota("/a", HARD);
     QuotaUse use = QuotaUse.of(edit.image(), "/a/anything/below");
@@ -72,7 +73,7 @@ class QuotasTest {
   }
 
   @Test
-  void takesWhatAnOperatorWroteByHandForWhatItCan() {
+  void treatsMalformedQuotaValuesAsUnset() {
     for (String text : List.of("", "count=many,bytes=", "=,;=", "nonsense")) {
       QuotaText parsed = QuotaText.parse(bytes(text));
       assertEquals(-1, parsed.count(), text);
@@ -82,7 +83,7 @@ class QuotasTest {
   }
 
   @Test
-  void countsAnewWhatASnapshotHolds() {
+  void recomputesUsageAfterLoadingSnapshot() {
     ZnodeTree tree = new ZnodeTree(TreeRules.DEFAULT);
     tree.beginLoad(9);
     load(tree, "", "");

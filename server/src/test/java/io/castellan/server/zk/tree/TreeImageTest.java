@@ -14,14 +14,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/** Tests the immutable data tree, its children trie and path validation. */
 class TreeImageTest {
   @Test
-  void aFreshTreeHasTheDigestThatEveryServerStartsFrom() {
+  void emptyTreeHasWellKnownDigest() {
     assertEquals(0x51c6d660L, TreeImage.empty(TreeRules.DEFAULT).digest());
   }
 
   @Test
-  void anImageNeverChangesWhateverIsMadeOfIt() {
+  void editsDoNotChangeOriginalImage() {
     TreeImage before = with(TreeImage.empty(TreeRules.DEFAULT), "/a", "/a/b");
     TreeEdit edit = new TreeEdit(before);
     edit.setData("/a/b", new byte[1], 1, 9, 9);
@@ -34,7 +35,7 @@ class TreeImageTest {
   }
 
   @Test
-  void textsThatAreNoPathsFindNothing() {
+  void findReturnsNullForInvalidPaths() {
     TreeImage image = with(TreeImage.empty(TreeRules.DEFAULT), "/a");
     for (String text : List.of("a", "/a/", "//a", "/a//", "/a/b", "x/a", "//", "/\0")) {
       assertNull(image.find(text), text);
@@ -45,10 +46,10 @@ class TreeImageTest {
   }
 
   @Test
-  void childrenAreASetWhateverTheirHashes() {
+  void childrenBehaveAsSetDespiteHashCollisions() {
     long seed = 7;
     Random random = new Random(seed);
-    // "Aa" and "BB" have equal hashes, and so have all texts made of them: every slot overflows.
+    // "Aa" and "BB" have the same hash code, so names built from them collide heavily.
     Set<String> expected = new HashSet<>();
     Children children = Children.NONE;
     for (int i = 0; i < 20_000; i++) {
@@ -76,7 +77,7 @@ class TreeImageTest {
   }
 
   @Test
-  void namesWhoseHashesCollideNeverMakeALongList() {
+  void collidingNamesStayInBalancedTree() {
     int bits = 17;
     int count = 100_000;
     Children children = Children.NONE;
@@ -101,7 +102,10 @@ class TreeImageTest {
     assertEquals(List.of(colliding(count - 1, bits)), children.names());
   }
 
-  /** A text of "Aa" and "BB", all of which have one hash code. */
+  /**
+   * Returns a distinct name made of "Aa" and "BB". All such names of one length have the same hash
+   * code.
+   */
   private static String colliding(int number, int bits) {
     StringBuilder name = new StringBuilder();
     for (int bit = 0; bit < bits; bit++) {
@@ -110,7 +114,10 @@ class TreeImageTest {
     return name.toString();
   }
 
-  /** No AVL tree of so many nodes is higher (Adelson-Velsky and Landis, 1962). */
+  /**
+   * Returns the maximum height of an AVL tree with this many nodes (Adelson-Velsky and Landis,
+   * 1962).
+   */
   private static double avlHeight(int count) {
     return 1.4405 * Math.log(count + 2) / Math.log(2);
   }
@@ -120,7 +127,7 @@ class TreeImageTest {
   }
 
   @Test
-  void shortListsAreInTheOrderOfAHashSet() {
+  void shortChildListsUseHashSetOrder() {
     Children children = Children.NONE;
     Set<String> stock = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {
@@ -134,7 +141,7 @@ class TreeImageTest {
   }
 
   @Test
-  void pathsAreCheckedByTheRulesOfEveryRelease() {
+  void validatesPathsLikeApacheZooKeeper() {
     for (String good : List.of("/", "/a", "/a/b", "/.a", "/a.", "/...", "/a b", "/ä")) {
       assertTrue(PathRules.isValid(good), good);
     }
@@ -162,7 +169,7 @@ class TreeImageTest {
   }
 
   @Test
-  void aTreeOfAnyDepthIsWalkedWithoutTheStack() {
+  void traversesDeepTreeWithoutStackOverflow() {
     TreeImage image = TreeImage.empty(TreeRules.DEFAULT);
     StringBuilder path = new StringBuilder();
     for (int i = 0; i < 3000; i++) {

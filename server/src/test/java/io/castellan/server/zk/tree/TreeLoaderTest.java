@@ -17,13 +17,14 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
+/** Tests building a data tree from the znodes of a snapshot. */
 class TreeLoaderTest {
   private static final TreeRules RULES = TreeRules.DEFAULT;
 
   private final Set<String> special = new HashSet<>();
 
   @RepeatedTest(20)
-  void buildsWhatAddingNodeByNodeBuilds(RepetitionInfo info) {
+  void buildsSameTreeAsIndividualCreates(RepetitionInfo info) {
     long seed = info.getCurrentRepetition();
     TreeImage expected = randomTree(new Random(seed));
     TreeLoader loader = new TreeLoader(RULES, (path, node) -> special.add(path));
@@ -32,7 +33,7 @@ class TreeLoaderTest {
   }
 
   @RepeatedTest(20)
-  void takesAnyOrderThatHasParentsBeforeTheirChildren(RepetitionInfo info) {
+  void acceptsAnyOrderWithParentsBeforeChildren(RepetitionInfo info) {
     long seed = info.getCurrentRepetition();
     Random random = new Random(seed);
     TreeImage expected = randomTree(random);
@@ -46,7 +47,7 @@ class TreeLoaderTest {
   }
 
   @Test
-  void refusesANodeWithoutItsParent() {
+  void rejectsZnodeWithoutParent() {
     TreeLoader loader = new TreeLoader(RULES, (path, node) -> {});
     StatPersisted stat = new StatPersisted(1, 1, 1, 1, 0, 0, 0, 0, 1);
     loader.add("/a", null, Acl.OPEN, stat);
@@ -87,7 +88,10 @@ class TreeLoaderTest {
     return path.chars().filter(c -> c == '/').count();
   }
 
-  /** With wide names, names of one hash, and every kind of node. */
+  /**
+   * Builds a random tree with non-ASCII names, colliding names, and persistent and ephemeral
+   * znodes.
+   */
   private static TreeImage randomTree(Random random) {
     TreeEdit edit = new TreeEdit(TreeImage.bare(RULES));
     List<String> parents = new ArrayList<>(List.of("/"));

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests adding, triggering and removing watches. */
 class WatchTableTest {
   private final WatchTable table = new WatchTable();
   private TreeImage image = TreeImage.empty(TreeRules.DEFAULT);
@@ -29,7 +30,7 @@ class WatchTableTest {
   }
 
   @Test
-  void aDeletionIsToldOnceToWhoWatchesDataAndChildren() {
+  void deleteFiresOnceForWatcherWithDataAndChildWatch() {
     Recorder watcher = new Recorder();
     create("/a");
     table.addData("/a", watcher);
@@ -42,7 +43,7 @@ class WatchTableTest {
   }
 
   @Test
-  void modesOnOnePathAreKeptApart() {
+  void watchModesOnSamePathAreIndependent() {
     Recorder watcher = new Recorder();
     table.addData("/a", watcher);
     table.addPersistent("/a", watcher);
@@ -52,12 +53,13 @@ class WatchTableTest {
     assertTrue(table.holds("/a", watcher, false, WatchMode.PERSISTENT));
     assertTrue(table.holds("/a", watcher, false, WatchMode.RECURSIVE));
     create("/a/b");
-    // The recursive watch tells of the child, the persistent one of the child list.
+    // The recursive watch reports the new child, and the persistent watch reports the changed child
+    // list.
     assertEquals(List.of("1 /a", "1 /a/b", "4 /a"), watcher.events);
   }
 
   @Test
-  void aRecursiveWatchTellsOnceHoweverManyOfItsPathsMatch() {
+  void overlappingRecursiveWatchesFireOnce() {
     Recorder watcher = new Recorder();
     table.addRecursive("/", watcher);
     table.addRecursive("/a", watcher);
@@ -71,7 +73,7 @@ class WatchTableTest {
   }
 
   @Test
-  void tenThousandWatchersOfOnePathAreToldAndForgotten() {
+  void triggersAndRemovesTenThousandWatchesOnOnePath() {
     List<Recorder> watchers = new ArrayList<>();
     for (int i = 0; i < 10_000; i++) {
       Recorder watcher = new Recorder();
@@ -89,7 +91,7 @@ class WatchTableTest {
   }
 
   @Test
-  void aWatcherThatIsGoneLeavesNothingBehind() {
+  void removeAllRemovesOnlyThatWatchersWatches() {
     Recorder gone = new Recorder();
     Recorder stays = new Recorder();
     for (Recorder watcher : List.of(gone, stays)) {

@@ -27,7 +27,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The work of planning one request is bounded, and its failure affects no other request. */
+/**
+ * Tests that the work of preparing one request is bounded and that its failure affects no other
+ * request.
+ */
 class PlannerLimitsTest {
   private static final int MAX_OPS = 500;
   private static final int ACL_ENTRIES = 100;
@@ -48,7 +51,7 @@ class PlannerLimitsTest {
   private long zxid;
 
   @Test
-  void aMultiScansALongAclOnce() {
+  void multiScansLongAclOnlyOnce() {
     List<Acl> acl =
         IntStream.rangeClosed(1, ACL_ENTRIES)
             .mapToObj(i -> new Acl(31, new Id(SCHEME, "" + i)))
@@ -67,13 +70,13 @@ class PlannerLimitsTest {
   }
 
   @Test
-  void aMultiWithTooManyOperationsIsRejected() {
+  void rejectsMultiWithTooManyOperations() {
     assertEquals(
         ErrorTxn.of(KeeperError.BAD_ARGUMENTS), plan(OpCode.MULTI, checks("/", MAX_OPS + 1), ""));
   }
 
   @Test
-  void anUnexpectedExceptionFailsOnlyItsRequest() {
+  void unexpectedExceptionFailsOnlyItsRequest() {
     Multi.Part good = new Multi.Part(OpCode.CREATE, new Create.Request("/good", null, Acl.OPEN, 0));
     Multi.Part bad =
         new Multi.Part(

@@ -44,8 +44,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random requests are planned and applied here, and the transactions that come of them are applied
- * to a stock tree: both must then agree on every property of every node.
+ * Prepares and applies random requests in Castellan, applies the resulting transactions to Apache
+ * ZooKeeper's DataTree, and checks that both trees agree on every field of every znode.
  */
 class StockTreeTest {
   private static final int STEPS = 3000;
@@ -62,7 +62,7 @@ class StockTreeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 20261121})
-  void everyNodeIsAsAStockTreeHasIt(long seed) throws IOException {
+  void everyZnodeMatchesApacheDataTree(long seed) throws IOException {
     Random random = new Random(seed);
     for (long session : SESSIONS) {
       plan(
@@ -178,7 +178,7 @@ class StockTreeTest {
     for (var entry : ours.entrySet()) {
       String path = entry.getKey().isEmpty() ? "/" : entry.getKey();
       var node = stock.getNode(path);
-      assertNotNull(node, () -> when + ": stock lacks " + path);
+      assertNotNull(node, () -> when + ": Apache's DataTree lacks " + path);
       var theirs = new org.apache.zookeeper.data.Stat();
       node.copyStat(theirs);
       var our = entry.getValue().stat();
@@ -215,7 +215,7 @@ class StockTreeTest {
       assertEquals(
           acls(stock.getACL(node)), acls(entry.getValue()), () -> when + ": acl of " + path);
     }
-    // Stock counts the root twice, under "" and under "/".
+    // Apache ZooKeeper counts the root twice, as "" and as "/".
     assertEquals(stock.getNodeCount(), tree.image().count() + 1, when);
     assertEquals(stock.approximateDataSize(), tree.image().pathAndDataBytes() + 1, when);
     assertEquals(stock.getEphemeralsCount(), tree.ephemerals().count(), when);
@@ -234,7 +234,7 @@ class StockTreeTest {
     return node.acl().stream().map(a -> a.perms() + a.id().scheme() + a.id().id()).toList();
   }
 
-  /** The digest from scratch, by writing the whole tree into another. */
+  /** Recomputes the digest from scratch by loading the whole tree into a new one. */
   private static long recount(TreeImage image) {
     ZnodeTree copy = new ZnodeTree(TreeRules.DEFAULT);
     copy.beginLoad(0);
