@@ -17,13 +17,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends what clients produce. A transactional batch that would begin a transaction in its
- * partition is put back, the coordinator is asked, and the batch comes again (KIP-890): one that
- * was on its way for too long would otherwise open a transaction that nobody ends. The others,
- * which are most, cost nothing more.
+ * Appends produced batches, with transaction verification (KIP-890). A transactional batch that
+ * would start a transaction in its partition is held back until the coordinator confirms the
+ * transaction, and is then appended again. Otherwise a delayed batch could open a transaction that
+ * never ends. All other batches have no extra cost.
  *
- * <p>Clients up to version 11 have told the coordinator of the partition themselves; for later ones
- * the same question does it.
+ * <p>Clients up to Produce version 11 add the partition to the transaction themselves; for later
+ * versions the same coordinator request adds it.
  */
 public final class ClientAppends {
   private static final int ABORTABLE_SINCE = 11;
@@ -33,8 +33,10 @@ public final class ClientAppends {
   private final BooleanSupplier verifies;
 
   /**
-   * @param verifies whether coordinators are asked where clients have told them already, {@code
-   *     transaction.partition.verification.enable}
+   * Creates an appender.
+   *
+   * @param verifies the value of {@code transaction.partition.verification.enable}: whether to
+   *     verify partitions that the client has added itself
    */
   public ClientAppends(TxnMembership membership, BooleanSupplier verifies) {
     this.membership = membership;
@@ -42,10 +44,10 @@ public final class ClientAppends {
   }
 
   /**
-   * What comes with a batch.
+   * The request parameters that apply to a batch.
    *
-   * @param whenWritten run, at most once, when the batch is in the log and only waits for other
-   *     replicas: its buffer is not touched any more
+   * @param whenWritten runs at most once, when the batch is in the log and only waits for
+   *     replication; its buffer is no longer used after that
    */
   record Terms(
       RequestContext context,
@@ -54,7 +56,10 @@ public final class ClientAppends {
       int timeoutMs,
       Runnable whenWritten) {}
 
-  /** Append on the event loop of the connection; {@code whenDone} is told by any thread. */
+  /**
+   * Appends the records. Called on the connection's event loop; {@code callback} may run on any
+   * thread.
+   */
   void append(
       PartitionProxy partition, ByteBuf records, Terms terms, Consumer<AppendResult> whenDone) {
     String transactionalId = terms.transactionalId;
@@ -115,7 +120,7 @@ public final class ClientAppends {
         whenDone);
   }
 
-  /** The first batch if it belongs to a transaction; else null. */
+  /** Returns the first batch if it is transactional, otherwise null. */
   private static @Nullable RecordBatch transactional(ByteBuf records) {
     int index = records.readerIndex();
     if (records.readableBytes() < RecordBatch.HEADER_SIZE
@@ -129,11 +134,14 @@ public final class ClientAppends {
   private static AppendResult refused(ErrorCode error, @Nullable RequestContext context) {
     ErrorCode told = context == null ? error : toProducer(error, context.version());
     String message =
-        told == error ? null : "the partition's part in the transaction is not verified: " + error;
+        told == error
+            ? null
+            : "Unable to verify the partition has been added to the transaction. Underlying error: "
+                + error;
     return new AppendResult(told, message, List.of(), -1, -1, -1, -1, false);
   }
 
-  /** What a coordinator says, in words that producers know and take the right way. */
+  /** Maps a coordinator error to one that producers of this version handle correctly. */
   private static ErrorCode toProducer(ErrorCode error, int version) {
     return error == ErrorCode.CONCURRENT_TRANSACTIONS && version >= ADDED_SINCE
         ? error

@@ -6,21 +6,25 @@ import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.admin.AutoCreation;
 import io.castellan.server.kafka.controller.ClusterMember;
 
-/** The APIs that speak of the cluster: what there is, and how it is changed. */
+/**
+ * Registers the handlers that describe or change cluster metadata: topics, partitions, configs and
+ * features.
+ */
 public final class ClusterApis {
   private ClusterApis() {}
 
   /**
-   * Serve them.
+   * Registers the handlers.
    *
-   * @param member knows the cluster and changes it
-   * @param config defaults and permissions
-   * @param trial of other listeners
+   * @param member reads and changes the cluster metadata
+   * @param config the broker config
+   * @param trial validates listener changes
    */
   public static void serve(
       ApiTable table, ClusterMember member, BrokerConfig config, ListenerTrial trial) {
     RequestLimits unused =
-        RequestLimits.get(); // an invalid property fails the start, not a request
+        // makes an invalid property fail at startup rather than in a request
+        RequestLimits.get();
     AutoCreation autoCreation = new AutoCreation(member, config);
     table.serve(
         new MetadataHandler(member::image, autoCreation, config.topicCreation().autoCreate()));

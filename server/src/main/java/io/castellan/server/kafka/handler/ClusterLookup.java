@@ -5,40 +5,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the data path asks about the cluster: only when a partition is not served here. Any thread.
+ * Cluster metadata lookups for the produce and fetch paths, needed mainly for partitions that this
+ * broker does not host. Thread-safe.
  */
 public interface ClusterLookup {
 
   /**
-   * Another broker that leads a partition.
+   * The leader of a partition.
    *
-   * @param id the broker's id
-   * @param leaderEpoch the epoch of its leadership
-   * @param host where it is reached on the listener in question; null when it is not
-   * @param port with the host
-   * @param rack where it stands; null when it does not say
+   * @param id the broker ID
+   * @param leaderEpoch the leader epoch
+   * @param host its host on the requested listener, or null if it has no such listener
+   * @param port its port on that listener
+   * @param rack its rack, or null if it has none
    */
   record Leader(int id, int leaderEpoch, @Nullable String host, int port, @Nullable String rack) {}
 
-  /** The name of a topic; null when no topic has the id. */
+  /** Returns the name of the topic with this ID, or null if there is none. */
   @Nullable String topicName(Uuid topicId);
 
-  /** Whether the cluster has the partition, wherever it is hosted. */
+  /** Returns whether the partition exists anywhere in the cluster. */
   boolean exists(String topic, int partition);
 
   /**
-   * Where a consumer reads more cheaply than here.
+   * Selects a preferred read replica in the consumer's rack (KIP-392).
    *
-   * @param brokers that have the records
-   * @param rack the consumer's
-   * @param choice a number of the consumer's own: of several brokers, each gets its share
-   * @return one of them that stands in the rack; -1 when this broker does itself, when none does,
-   *     or when consumers are to read from leaders only
+   * @param brokers the replicas that have the requested records
+   * @param rack the consumer's rack
+   * @param choice a per-consumer number that spreads consumers over the candidates
+   * @return a broker in that rack, or -1 if this broker is in it, no candidate is, or fetching from
+   *     followers is disabled
    */
   default int nearer(List<Integer> brokers, String rack, int choice) {
     return -1;
   }
 
-  /** Who leads a partition, as reached through a listener; null when nobody is known to. */
+  /**
+   * Returns the partition's leader with its endpoint on a listener, or null if there is no known
+   * leader.
+   */
   @Nullable Leader leader(String topic, int partition, String listenerName);
 }

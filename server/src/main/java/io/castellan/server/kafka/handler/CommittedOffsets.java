@@ -20,21 +20,24 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Which offsets an OffsetFetch asks for, and how they are answered. Immutable. */
+/**
+ * The partitions that an OffsetFetch request selects for one group, and the code that builds their
+ * response entries. Immutable.
+ */
 final class CommittedOffsets {
   private static final long NONE_COMMITTED = -1;
   private static final int NO_EPOCH = -1;
 
   private record Wanted(TopicNaming topic, List<Integer> partitions) {}
 
-  /** Null for all that the group has. */
+  /** Null means all partitions for which the group has offsets. */
   private final @Nullable List<Wanted> wanted;
 
   private final ClusterImage image;
   private final boolean byId;
   private final boolean stable;
 
-  /** Which topics who asks may see. */
+  /** Tests whether the client may describe a topic. */
   private final Predicate<String> visible;
 
   private CommittedOffsets(
@@ -51,7 +54,10 @@ final class CommittedOffsets {
   }
 
   /**
-   * @param stable whether offsets are refused that an open transaction may still change (KIP-447)
+   * Creates the query for a request before version 8.
+   *
+   * @param stable whether to return an error for offsets that an open transaction may still change
+   *     (KIP-447)
    */
   static CommittedOffsets named(
       @Nullable List<OffsetFetch.Request.Topic> topics,
@@ -91,8 +97,8 @@ final class CommittedOffsets {
   }
 
   /**
-   * Each partition once, however often it is named: its number takes four bytes, and the metadata
-   * that was committed with its offset may be kilobytes.
+   * Removes duplicate partitions. An entry costs four bytes in the request, but its committed
+   * metadata can add kilobytes to the response.
    */
   private static <T> List<Wanted> once(
       List<T> topics, Function<T, TopicNaming> naming, Function<T, List<Integer>> partitions) {
@@ -107,7 +113,7 @@ final class CommittedOffsets {
         .toList();
   }
 
-  /** As versions before 8 answer. */
+  /** Returns the response topics for versions before 8. */
   List<OffsetFetch.Response.Topic> topics(GroupShard shard, String groupId) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     for (Wanted topic : wanted(shard, groupId)) {
@@ -128,7 +134,10 @@ final class CommittedOffsets {
     return topics;
   }
 
-  /** As version 1 answers when it cannot: the error with every partition. */
+  /**
+   * Returns the response topics with the error on every partition, since version 1 has no top-level
+   * error.
+   */
   List<OffsetFetch.Response.Topic> topicsWith(ErrorCode error) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     for (Wanted topic : wanted == null ? List.<Wanted>of() : wanted) {
@@ -145,7 +154,7 @@ final class CommittedOffsets {
     return topics;
   }
 
-  /** As versions from 8 on answer, for one group. */
+  /** Returns one group's response topics for version 8 and later. */
   List<OffsetFetch.Response.Topics> groupTopics(GroupShard shard, String groupId) {
     List<OffsetFetch.Response.Topics> topics = new ArrayList<>();
     for (Wanted topic : wanted(shard, groupId)) {
@@ -179,9 +188,8 @@ final class CommittedOffsets {
             (name, partitions) -> {
               TopicImage topic = image.topic(name);
               Uuid id = topic == null ? Uuid.ZERO : topic.id();
-              if (visible.test(name)
-                  && (!byId
-                      || !id.isZero())) { // a topic without id cannot be named in these versions
+              if (visible.test(name) && (!byId || !id.isZero())) {
+                // these versions cannot represent a topic without an ID
                 all.add(new Wanted(new TopicNaming(name, id), partitions));
               }
             });

@@ -6,17 +6,17 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.RefusedException;
 
 /**
- * Who may see and change settings: those of a topic and of a group as their rules say, all others
- * the cluster's.
+ * Authorizes describing and altering configs: topic and group configs against that resource's ACLs,
+ * all others against the cluster's.
  */
 final class ConfigAccess {
   private ConfigAccess() {}
 
   /**
-   * Checks it.
+   * Checks that the client may perform the operation on a config resource.
    *
-   * @param type the kind of resource whose settings are meant, as its number in requests
-   * @throws RefusedException when who asks may not
+   * @param type the resource type code from the request
+   * @throws RefusedException if the client is not authorized
    */
   static void check(RequestContext context, Operation operation, byte type, String name)
       throws RefusedException {

@@ -32,8 +32,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Alters the settings of one topic, one group, this broker, or all brokers: what both requests that
- * alter settings do. What cannot change while a broker runs is refused in stock's words.
+ * Alters the config of a topic, a group, this broker or the cluster-wide broker default, for both
+ * AlterConfigs and IncrementalAlterConfigs. Changes to read-only configs are rejected with Apache
+ * Kafka's messages.
  */
 final class ConfigAlteration {
   private final ClusterMember member;
@@ -50,26 +51,26 @@ final class ConfigAlteration {
     this.trial = trial;
   }
 
-  /** Looks at settings before they are written. */
+  /** Validates a config before it is written. */
   private interface Check {
     void check(Map<String, String> before, Map<String, String> after) throws RefusedException;
   }
 
-  /** How settings stand in ZooKeeper: as they are, or with their passwords encrypted. */
+  /** How a config is stored in ZooKeeper: as is, or with its passwords encrypted. */
   private enum Form {
     PLAIN,
     ENCRYPTED
   }
 
-  /** What is altered: where its settings stand, what they may be, in which form they are kept. */
+  /** The resource being altered: its entity path, its validator and its storage format. */
   private record Target(String entity, Check check, Form form) {}
 
   /**
-   * Alter one resource.
+   * Alters one resource.
    *
-   * @param context who asks
-   * @param names the settings named in the request
-   * @param done takes the outcome, on any thread
+   * @param context identifies the client
+   * @param names the config keys named in the request
+   * @param done receives the result, on any thread
    */
   void alter(
       RequestContext context,
@@ -91,7 +92,8 @@ final class ConfigAlteration {
       done.accept(e.error());
       return;
     }
-    // Passwords are encrypted so that it takes long, and key stores are tried.
+    // Password encryption is slow by design, and validation opens key stores, so both run on a
+    // background thread.
     Executor executor = target.form == Form.ENCRYPTED ? SlowTasks.executor() : Runnable::run;
     new EntityChange(member, target.entity, executor)
         .apply(stored -> changed(target, stored, change), validateOnly, done);
@@ -102,7 +104,8 @@ final class ConfigAlteration {
       throws RefusedException {
     Map<String, String> before = TopicSettings.copy(stored);
     if (target.form == Form.ENCRYPTED) {
-      before.putAll(passwords.decode(stored, unreadable -> {})); // which stays as it is
+      // an undecryptable value is left unchanged
+      before.putAll(passwords.decode(stored, unreadable -> {}));
     }
     Map<String, String> after = change.apply(TopicSettings.copy(before));
     target.check.check(before, after);
@@ -167,11 +170,11 @@ final class ConfigAlteration {
     }
   }
 
-  /** What stood there before and cannot be used is in nobody's way. */
+  /** Validates a broker config change. Invalid values that were already stored do not block it. */
   private void checkBroker(
       String name, Collection<String> names, Map<String, String> before, Map<String, String> after)
       throws RefusedException {
-    // Whoever replaces all settings names those too that stay as they are.
+    // AlterConfigs also names the unchanged keys, so check only those that differ.
     Map<String, String> changed = new TreeMap<>(after);
     changed.entrySet().removeAll(before.entrySet());
     checkDynamic(name, changed.keySet());

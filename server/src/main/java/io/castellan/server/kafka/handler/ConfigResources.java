@@ -8,7 +8,7 @@ import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.kafka.znodes.EntityName;
 
-/** The kinds of resources that have settings, by their codes on the wire. */
+/** The wire codes of the config resource types, and helpers shared by the config handlers. */
 final class ConfigResources {
   static final byte TOPIC = 2;
   static final byte BROKER = 4;
@@ -18,7 +18,7 @@ final class ConfigResources {
 
   private ConfigResources() {}
 
-  /** Fails unless a broker's name is this broker's id, or empty for all brokers. */
+  /** Checks that a broker resource name is this broker's ID, or empty for the cluster default. */
   static void checkBroker(String name, int brokerId) throws RefusedException {
     if (name.isEmpty()) {
       return;
@@ -37,22 +37,22 @@ final class ConfigResources {
     }
   }
 
-  /** Where the settings of a group, or of a subscription, are kept below {@code /config}. */
+  /** Returns the path under {@code /config} for a group or a client metrics subscription. */
   static String path(byte type, String name) {
     return (type == GROUP ? "groups/" : "client-metrics/") + EntityName.write(name);
   }
 
-  /** The places that this broker's values are set in, as they stand now. */
+  /** Returns this broker's current config layers: static, cluster default and per-broker. */
   static BrokerLayers layers(ClusterMember member, BrokerConfig config) {
     ClusterImage image = member.image();
     return BrokerLayers.usable(
         config.settings(),
         image.brokerConfig(BrokerLayers.DEFAULT_NAME),
         image.brokerConfig(String.valueOf(member.brokerId())),
-        problem -> {}); // told of when it came up
+        problem -> {}); // already logged when the config changed
   }
 
-  /** The same for those who look at this broker: with what is set and cannot be used. */
+  /** Returns the layers for DescribeConfigs, which also include stored values that are invalid. */
   static BrokerLayers shown(ClusterMember member, BrokerLayers layers) {
     ClusterImage image = member.image();
     return layers.showing(
@@ -60,7 +60,7 @@ final class ConfigResources {
         image.brokerConfig(String.valueOf(member.brokerId())));
   }
 
-  /** Says no to a kind of resource that has no settings here. */
+  /** Returns the exception for an unsupported resource type. */
   static RefusedException unsupported(byte type) {
     return new RefusedException(ErrorCode.INVALID_REQUEST, "Unknown resource type " + type);
   }

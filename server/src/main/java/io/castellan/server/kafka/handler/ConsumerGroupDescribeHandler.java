@@ -27,10 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ConsumerGroupDescribe: KIP-848 groups with their members.
+ * Handles ConsumerGroupDescribe: describes consumer groups (KIP-848) and their members.
  *
- * <p>Versions 0 to 1; from 1 on it tells which members speak the classic protocol. A classic group
- * is GROUP_ID_NOT_FOUND, by which clients know to ask for it by DescribeGroups.
+ * <p>Versions 0 and 1. Version 1 reports which members use the classic protocol. A classic group
+ * gets GROUP_ID_NOT_FOUND, which makes clients fall back to DescribeGroups.
  */
 public final class ConsumerGroupDescribeHandler
     implements Handler<ConsumerGroupDescribe.Request, ConsumerGroupDescribe.Response> {
@@ -40,7 +40,6 @@ public final class ConsumerGroupDescribeHandler
   private final KeyedShards<GroupShard> groups;
   private final Supplier<ClusterImage> cluster;
 
-  /** Answers from the shards of this broker. */
   public ConsumerGroupDescribeHandler(
       KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
@@ -152,7 +151,7 @@ public final class ConsumerGroupDescribeHandler
         member.classic() ? CLASSIC : CONSUMER);
   }
 
-  /** Topics that are gone are left out. */
+  /** Encodes an assignment, omitting deleted topics. */
   private static ConsumerGroupDescribe.Response.Assignment encode(
       Set<TopicIdPartition> assignment, ClusterImage image) {
     Map<Uuid, List<Integer>> byTopic = new TreeMap<>();

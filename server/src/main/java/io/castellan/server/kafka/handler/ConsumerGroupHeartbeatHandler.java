@@ -27,11 +27,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ConsumerGroupHeartbeat: a member of a KIP-848 group joins, is alive, or leaves, and learns what
- * to read.
+ * Handles ConsumerGroupHeartbeat: a member of a consumer group (KIP-848) joins, stays alive or
+ * leaves, and receives its assignment.
  *
- * <p>Versions 0 to 1. In 0 a new member may be given its id; from 1 on it brings one, and may
- * subscribe by a regular expression.
+ * <p>Versions 0 and 1. In version 0 the coordinator may generate the member ID. From version 1 the
+ * member provides it, and may subscribe with a regular expression.
  */
 public final class ConsumerGroupHeartbeatHandler
     implements Handler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
@@ -39,9 +39,9 @@ public final class ConsumerGroupHeartbeatHandler
   private final Supplier<String> memberIds;
 
   /**
-   * Answers from the shards of this broker.
+   * Creates the handler.
    *
-   * @param memberIds for members that bring none
+   * @param memberIds generates IDs for members that send none
    */
   public ConsumerGroupHeartbeatHandler(KeyedShards<GroupShard> groups, Supplier<String> memberIds) {
     this.groups = groups;

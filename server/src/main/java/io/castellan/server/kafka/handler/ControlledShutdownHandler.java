@@ -12,17 +12,16 @@ import io.castellan.server.kafka.controller.ClusterMember;
 import java.util.List;
 
 /**
- * A broker that is about to stop asks its controller to have others lead what it leads.
+ * Handles ControlledShutdown: a broker that is shutting down asks the controller to move its
+ * leaderships to other brokers.
  *
- * <p>Versions 0 to 3. 2: the broker's epoch, by which a request of its former life is refused.
+ * <p>Versions 0 to 3. Version 2 adds the broker epoch, so that a request from a previous
+ * incarnation is rejected.
  */
 public final class ControlledShutdownHandler
     implements Handler<ControlledShutdown.Request, ControlledShutdown.Response> {
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public ControlledShutdownHandler(ClusterMember member) {
     this.member = member;
   }

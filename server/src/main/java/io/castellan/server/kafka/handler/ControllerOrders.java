@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * What this broker is told by a controller that runs on another one: which partitions it leads or
- * follows, and what it is to tell its clients. Any thread.
+ * The state shared by the handlers of LeaderAndIsr, UpdateMetadata and StopReplica, which a
+ * controller on another broker sends. Thread-safe.
  *
- * <p>A controller that has been followed by another is fenced by its epoch, and one that speaks to
- * an earlier life of this broker by the broker's (KIP-380).
+ * <p>Requests from a previous controller are fenced by the controller epoch, and requests for a
+ * previous incarnation of this broker by the broker epoch (KIP-380).
  */
 public final class ControllerOrders {
   private static final long ANY_BROKER_EPOCH = -1;
@@ -26,9 +26,11 @@ public final class ControllerOrders {
   private final Introduction introduction;
 
   /**
-   * @param member this broker in its cluster
-   * @param host carries out what concerns partitions
-   * @param partitions that are served now
+   * Creates the context.
+   *
+   * @param member this broker's cluster membership
+   * @param host applies partition state changes
+   * @param partitions the partitions that this broker currently hosts
    */
   public ControllerOrders(ClusterMember member, PartitionHost host, PartitionTable partitions) {
     this.member = member;
@@ -37,7 +39,10 @@ public final class ControllerOrders {
     this.introduction = new Introduction(member, partitions);
   }
 
-  /** Completes when a controller has told what there is and which part of it is here. */
+  /**
+   * Returns a future that completes when the controller has sent the cluster metadata and this
+   * broker's partition roles.
+   */
   public CompletableFuture<Void> introduced() {
     return introduction.done();
   }
@@ -51,10 +56,10 @@ public final class ControllerOrders {
   }
 
   /**
-   * Whether a request counts.
+   * Returns the error for a request with stale epochs, or NONE.
    *
-   * @param controllerEpoch of who sent it
-   * @param brokerEpoch of whom it was meant for; -1 for whoever has the id
+   * @param controllerEpoch the sender's controller epoch
+   * @param brokerEpoch the broker epoch that the request is meant for, or -1 for any
    */
   ErrorCode judge(int controllerEpoch, long brokerEpoch) {
     if (brokerEpoch != ANY_BROKER_EPOCH && brokerEpoch < member.brokerEpoch()) {
@@ -66,10 +71,10 @@ public final class ControllerOrders {
   }
 
   /**
-   * Takes what clients are to be told.
+   * Applies a metadata update to the cluster image.
    *
-   * @param news makes of what is known what changes
-   * @param whenShown runs when clients are told so
+   * @param news computes the delta from the current image
+   * @param whenShown runs once the new image is visible to clients
    */
   void publish(Function<ClusterImage, ClusterDelta> news, Runnable whenShown) {
     member.onNews(
@@ -81,8 +86,8 @@ public final class ControllerOrders {
   }
 
   /**
-   * Learns the settings of topics of which nothing was hosted here before: whoever makes a topic
-   * does not announce them.
+   * Loads the configs of topics that have no partition on this broker yet, because creating a topic
+   * sends no config change notification.
    */
   void learnSettings(Collection<String> topics, Runnable then) {
     member
@@ -91,7 +96,10 @@ public final class ControllerOrders {
             topics.stream().filter(topic -> partitions.ofTopic(topic).isEmpty()).toList(), then);
   }
 
-  /** The partitions of a request have their roles; the first one names all that are here. */
+  /**
+   * Records that a LeaderAndIsr request has been applied. The first one lists all of this broker's
+   * partitions.
+   */
   void onRolesTaken() {
     introduction.onRoles();
   }

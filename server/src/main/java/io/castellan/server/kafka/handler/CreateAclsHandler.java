@@ -22,8 +22,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * CreateAcls: adds access rules, all that a request has for one resource in one write. Versions 0
- * to 3; prefixes since 1. Any broker does it.
+ * Handles CreateAcls: adds ACLs, with one write per resource. Any broker can handle the request.
+ *
+ * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class CreateAclsHandler implements Handler<CreateAcls.Request, CreateAcls.Response> {
   private static final byte LITERAL = 3;
@@ -31,7 +32,6 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
 
   private final AclStore store;
 
-  /** Changes the rules in this store. */
   public CreateAclsHandler(AclStore store) {
     this.store = store;
   }
@@ -51,7 +51,7 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
     return CreateAcls.Response.class;
   }
 
-  /** What is added to one list, and whose results that settles. */
+  /** The ACLs to add to one resource, and the indexes of their results in the response. */
   private record Addition(List<AccessRule> rules, List<Integer> slots) {}
 
   @Override
@@ -116,7 +116,7 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
     byte kind = creation.resourcePatternType();
     if (type == null || (kind != LITERAL && kind != PREFIXED)) {
       throw new RefusedException(
-          ErrorCode.INVALID_REQUEST, "The resource has elements that are unknown.");
+          ErrorCode.INVALID_REQUEST, "The ACL has an unknown resource type or pattern type.");
     }
     if (type == ResourceType.CLUSTER
         && !creation.resourceName().equals(ResourceType.CLUSTER_NAME)) {
@@ -134,7 +134,7 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
     Operation operation = Operation.of(creation.operation());
     if (operation == null || !AccessRule.isPermission(creation.permissionType())) {
       throw new RefusedException(
-          ErrorCode.INVALID_REQUEST, "The rule has elements that are unknown.");
+          ErrorCode.INVALID_REQUEST, "The ACL has an unknown operation or permission type.");
     }
     if (creation.principal().indexOf(':') <= 0) {
       throw new RefusedException(

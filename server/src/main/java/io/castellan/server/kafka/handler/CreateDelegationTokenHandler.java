@@ -14,14 +14,15 @@ import io.castellan.server.kafka.delegation.DelegationToken;
 import java.util.List;
 
 /**
- * CreateDelegationToken: a secret for those who work for who asks, or for somebody else. Versions 0
- * to 3; for others since 3 (KIP-373).
+ * Handles CreateDelegationToken: an authenticated principal obtains a time-limited token that its
+ * workers use to authenticate as that principal (KIP-48).
+ *
+ * <p>Versions 0 to 3. Version 3 allows creating a token for another principal (KIP-373).
  */
 public final class CreateDelegationTokenHandler
     implements Handler<CreateDelegationToken.Request, CreateDelegationToken.Response> {
   private final TokenDesk desk;
 
-  /** Makes tokens there. */
   public CreateDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
   }

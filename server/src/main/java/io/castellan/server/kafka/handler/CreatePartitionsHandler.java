@@ -24,21 +24,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds partitions to topics, and waits until they are led, for as long as the client says
- * (KIP-195).
+ * Handles CreatePartitions: adds partitions to topics and waits, up to the request timeout, until
+ * they have leaders (KIP-195).
  *
- * <p>Versions 0 to 3, which answer alike.
+ * <p>Versions 0 to 3 behave the same.
  */
 public final class CreatePartitionsHandler
     implements Handler<CreatePartitions.Request, CreatePartitions.Response> {
-  /** The first version that may be told {@code THROTTLING_QUOTA_EXCEEDED}. */
+  /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 3;
 
   private final ClusterMember member;
 
-  /**
-   * @param member adds them
-   */
   public CreatePartitionsHandler(ClusterMember member) {
     this.member = member;
   }
@@ -147,9 +144,10 @@ public final class CreatePartitionsHandler
       case UNKNOWN_TOPIC_OR_PARTITION -> "The topic '" + topic + "' does not exist.";
       case REASSIGNMENT_IN_PROGRESS ->
           "A partition reassignment is in progress for the topic '" + topic + "'.";
-      case INVALID_PARTITIONS -> "The partitions of topic '" + topic + "' have just been changed.";
+      case INVALID_PARTITIONS ->
+          "The partitions of topic '" + topic + "' were changed concurrently.";
       case POLICY_VIOLATION -> AdminError.of(error).message();
-      default -> "The partitions were not written: ask again.";
+      default -> "Failed to write the new partitions to ZooKeeper. Retry the request.";
     };
   }
 }

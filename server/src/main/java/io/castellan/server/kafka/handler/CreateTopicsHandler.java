@@ -32,24 +32,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates topics, and waits until their partitions are led, for as long as the client says.
+ * Handles CreateTopics: creates topics and waits, up to the request timeout, until their partitions
+ * have leaders.
  *
- * <p>Versions 0 to 7. 1: error messages, and checking without creating. 4: -1 for the broker's
- * default counts. 5: the answer tells counts and settings. 7: and the topic's id. A topic that is
- * not ready in time answers {@code REQUEST_TIMED_OUT}, and goes on being created.
+ * <p>Versions 0 to 7. Version 1 adds error messages and validate-only mode. Version 4 allows -1 for
+ * the default partition count and replication factor. Version 5 returns those and the topic config,
+ * and version 7 the topic ID. A topic that is not ready in time gets {@code REQUEST_TIMED_OUT}, but
+ * its creation continues.
  */
 public final class CreateTopicsHandler
     implements Handler<CreateTopics.Request, CreateTopics.Response> {
-  /** The first version that may be told {@code THROTTLING_QUOTA_EXCEEDED}. */
+  /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 6;
 
   private final ClusterMember member;
   private final BrokerConfig config;
 
-  /**
-   * @param member creates them
-   * @param config defaults
-   */
   public CreateTopicsHandler(ClusterMember member, BrokerConfig config) {
     this.member = member;
     this.config = config;
@@ -163,7 +161,10 @@ public final class CreateTopicsHandler
   }
 
   /**
-   * @param layers what the topic inherits; null when who asks may not know the topic's settings
+   * Creates one validated topic.
+   *
+   * @param layers the broker config that the topic inherits, or null if the client may not describe
+   *     the topic's config
    */
   private void create(
       NewTopic planned,

@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * DeleteAcls: deletes the access rules that filters ask about, and tells which they were. Versions
- * 0 to 3; prefixes since 1. Any broker does it.
+ * Handles DeleteAcls: deletes the ACLs that match the filters and returns them. Any broker can
+ * handle the request.
+ *
+ * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, DeleteAcls.Response> {
   private final AclStore store;
@@ -31,10 +33,9 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
   /** A filter and its index in the request. */
   private record Slot(int index, AclFilter filter) {}
 
-  /** A rule that was deleted, and the index of the first filter that matches it. */
+  /** A deleted ACL and the index of the first filter that matches it. */
   private record Deleted(int index, MatchingAcl acl) {}
 
-  /** Changes the rules in this store. */
   public DeleteAclsHandler(AclStore store) {
     this.store = store;
   }
@@ -72,7 +73,7 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
         outcomes.set(slot, refused(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
       } else if (!filter.isUnderstood()) {
         outcomes.set(
-            slot, refused(ErrorCode.INVALID_REQUEST, "The filter has elements that are unknown."));
+            slot, refused(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
       } else if (tooMany != null) {
         outcomes.set(slot, new FilterResult(tooMany.code().code(), tooMany.message(), List.of()));
       } else {

@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * DeleteGroups: deletes groups without members, and their offsets; answered when that is in the
- * log.
+ * Handles DeleteGroups: deletes empty groups and their offsets, and responds once the deletion is
+ * in the log.
  *
- * <p>Versions 0 to 3. A group with members is NON_EMPTY_GROUP, an unknown one GROUP_ID_NOT_FOUND.
+ * <p>Versions 0 to 3. A group with members gets NON_EMPTY_GROUP, and an unknown group
+ * GROUP_ID_NOT_FOUND.
  */
 public final class DeleteGroupsHandler
     implements Handler<DeleteGroups.Request, DeleteGroups.Response> {
   private final KeyedShards<GroupShard> groups;
 
-  /** Deletes from the shards of this broker. */
   public DeleteGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }
@@ -47,7 +47,7 @@ public final class DeleteGroupsHandler
   @Override
   public void handle(
       RequestContext context, DeleteGroups.Request request, Answer<DeleteGroups.Response> answer) {
-    // A group that is named twice is deleted, and answered, once.
+    // A duplicate group ID is deleted once and appears once in the response.
     List<String> names = request.groupsNames().stream().distinct().toList();
     if (names.isEmpty()) {
       answer.send(new DeleteGroups.Response(0, List.of()));
@@ -71,7 +71,7 @@ public final class DeleteGroupsHandler
     }
   }
 
-  /** The last group that is done sends the answer. */
+  /** Records one group's result, and sends the response after the last one. */
   private static void finish(
       ErrorCode error,
       int place,

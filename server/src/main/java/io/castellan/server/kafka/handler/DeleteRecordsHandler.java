@@ -14,20 +14,17 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Moves the start of partitions forward (KIP-107), and answers where each begins now.
+ * Handles DeleteRecords: advances the log start offset of partitions and returns the new low
+ * watermark (KIP-107).
  *
- * <p>Versions 0 to 2. Offset -1 stands for the high watermark. Topics that are not deleted from
- * ({@code cleanup.policy=compact}) answer {@code POLICY_VIOLATION}, those of coordinators {@code
+ * <p>Versions 0 to 2. Offset -1 means the high watermark. Topics with {@code
+ * cleanup.policy=compact} get {@code POLICY_VIOLATION}, and internal topics {@code
  * INVALID_TOPIC_EXCEPTION}.
  */
 public final class DeleteRecordsHandler
     implements Handler<DeleteRecords.Request, DeleteRecords.Response> {
   private final PartitionLookup partitions;
 
-  /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   */
   public DeleteRecordsHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
   }
@@ -109,7 +106,7 @@ public final class DeleteRecordsHandler
     PartitionLookup.Found found = partitions.leading(topic, wanted.partitionIndex());
     ErrorCode error = found.error();
     if (TopicNames.isInternal(topic) && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      error = ErrorCode.INVALID_TOPIC_EXCEPTION; // a coordinator's memory is in them
+      error = ErrorCode.INVALID_TOPIC_EXCEPTION; // internal topics hold coordinator state
     }
     if (found.partition() == null || error != ErrorCode.NONE) {
       results[p] = result(wanted, -1, error);

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DeleteShareGroupOffsets: an empty share group forgets topics, and begins anew with them if it
- * reads them again (KIP-932).
+ * Handles DeleteShareGroupOffsets: deletes an empty share group's state for some topics, so that it
+ * starts again if it later consumes them (KIP-932).
  *
  * <p>Version 0.
  */
@@ -38,9 +38,11 @@ public final class DeleteShareGroupOffsetsHandler
   private final StateStore store;
 
   /**
-   * @param shards of this broker
-   * @param cluster which topics there are
-   * @param store has where groups are
+   * Creates the handler.
+   *
+   * @param shards this broker's group coordinator shards
+   * @param cluster supplies the current cluster image
+   * @param store holds the groups' offsets
    */
   public DeleteShareGroupOffsetsHandler(
       KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster, StateStore store) {
@@ -116,7 +118,8 @@ public final class DeleteShareGroupOffsetsHandler
     }
     if (!keys.isEmpty()) {
       log.info(
-          "Deleting share group offsets on a DeleteShareGroupOffsets request group={} partitions={} topics={}",
+          "Deleting share group offsets on a DeleteShareGroupOffsets request group={} partitions={}"
+              + " topics={}",
           request.groupId(),
           keys.size(),
           ids.keySet());
@@ -125,7 +128,8 @@ public final class DeleteShareGroupOffsetsHandler
         new Outcomes<>(keys.size(), errors -> answer.send(response(context, request, ids, begun)));
     for (int i = 0; i < keys.size(); i++) {
       int part = i;
-      // What is left behind is replaced when the group begins anew.
+      // Errors are ignored: leftover state is overwritten when the group initializes the partition
+      // again.
       store.delete(keys.get(i), error -> outcomes.set(part, error));
     }
   }

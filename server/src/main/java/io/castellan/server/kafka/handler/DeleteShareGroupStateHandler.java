@@ -12,10 +12,10 @@ import io.castellan.server.kafka.share.state.ShareStateShard;
 import java.util.function.Consumer;
 
 /**
- * DeleteShareGroupState: a share group is done with partitions (KIP-932). See {@link
- * ShareStateShard#delete}.
+ * Handles DeleteShareGroupState: deletes a share group's state for some partitions (KIP-932). See
+ * {@link ShareStateShard#delete}.
  *
- * <p>Version 0. Between brokers.
+ * <p>Version 0. Sent only by brokers.
  */
 public final class DeleteShareGroupStateHandler
     implements Handler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
@@ -31,7 +31,6 @@ public final class DeleteShareGroupStateHandler
 
   private final KeyedShards<ShareStateShard> shards;
 
-  /** Answers from the shards of this broker. */
   public DeleteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
   }

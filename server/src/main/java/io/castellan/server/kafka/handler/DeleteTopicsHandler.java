@@ -20,28 +20,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes topics, and waits until they are gone and their names are free, for as long as the client
- * says. (Stock answers as soon as clients do not see them any more; to create one again can fail
- * then.) Where a replica's broker is down, it answers as stock does: the rest of the topic goes
- * when that broker is back.
+ * Handles DeleteTopics: deletes topics and waits, up to the request timeout, until their names can
+ * be reused. Apache Kafka responds as soon as clients no longer see the topic, when re-creating it
+ * can still fail. If a replica's broker is down, Castellan does the same, and the deletion
+ * completes when that broker returns.
  *
- * <p>Versions 0 to 6. 3: {@code TOPIC_DELETION_DISABLED} instead of {@code INVALID_REQUEST}. 6:
- * topics by id.
+ * <p>Versions 0 to 6. Version 3 returns {@code TOPIC_DELETION_DISABLED} instead of {@code
+ * INVALID_REQUEST}. Version 6 adds topic IDs.
  */
 public final class DeleteTopicsHandler
     implements Handler<DeleteTopics.Request, DeleteTopics.Response> {
   private static final int FIRST_WITH_DISABLED_ERROR = 3;
   private static final int FIRST_WITH_TOPIC_IDS = 6;
 
-  /** The first version that may be told {@code THROTTLING_QUOTA_EXCEEDED}. */
+  /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 5;
 
   private final ClusterMember member;
   private final boolean deletable;
 
   /**
-   * @param member deletes them
-   * @param deletable {@code delete.topic.enable}
+   * Creates the handler.
+   *
+   * @param deletable the value of {@code delete.topic.enable}
    */
   public DeleteTopicsHandler(ClusterMember member, boolean deletable) {
     this.member = member;
@@ -133,12 +134,15 @@ public final class DeleteTopicsHandler
     TopicImage topic = asked == null ? image.topic(wanted.topicId()) : image.topic(asked);
     String name = topic == null ? asked : topic.name();
     if (name != null && !context.mayWithTopic(Operation.DELETE, name)) {
-      // By its id, who may not see a topic must not learn its name. As in stock, ids are no
-      // secrets.
-      boolean named = asked != null || context.mayWithTopic(Operation.DESCRIBE, name);
+      // Do not reveal the name of a topic requested by ID unless the client may describe it. As in
+      // Apache Kafka, IDs are not secret.
+      boolean revealName = asked != null || context.mayWithTopic(Operation.DESCRIBE, name);
       done.accept(
           outcome(
-              named ? name : null, wanted.topicId(), ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
+              revealName ? name : null,
+              wanted.topicId(),
+              ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+              null));
       return;
     }
     if (topic == null) {
@@ -181,7 +185,9 @@ public final class DeleteTopicsHandler
         });
   }
 
-  /** Gone, or already replaced by another topic of the same name. */
+  /**
+   * Returns whether the topic was deleted, or already replaced by another topic of the same name.
+   */
   private static boolean isGone(ClusterImage now, TopicImage topic) {
     TopicImage there = now.topic(topic.name());
     return there == null || !there.id().equals(topic.id());

@@ -15,12 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** DescribeAcls: the access rules that a filter asks about. Versions 0 to 3; prefixes since 1. */
+/**
+ * Handles DescribeAcls: returns the ACLs that match a filter.
+ *
+ * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
+ */
 public final class DescribeAclsHandler
     implements Handler<DescribeAcls.Request, DescribeAcls.Response> {
   private final Supplier<AclTable> rules;
 
-  /** Answers from the rules as this broker knows them. */
   public DescribeAclsHandler(Supplier<AclTable> rules) {
     this.rules = rules;
   }
@@ -57,7 +60,7 @@ public final class DescribeAclsHandler
     } else if (!context.authorizer().isConfigured()) {
       answer.send(refused(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
     } else if (!filter.isUnderstood()) {
-      answer.send(refused(ErrorCode.INVALID_REQUEST, "The filter has elements that are unknown."));
+      answer.send(refused(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
     } else {
       answer.send(new DescribeAcls.Response(0, ErrorCode.NONE.code(), null, find(filter)));
     }

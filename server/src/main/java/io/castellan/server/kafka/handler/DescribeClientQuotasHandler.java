@@ -22,14 +22,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * DescribeClientQuotas: which limits there are for users, clients and addresses (KIP-546). Versions
- * 0 and 1, which answer alike. Any broker answers.
+ * Handles DescribeClientQuotas: returns the quotas of users, client IDs and IP addresses (KIP-546).
+ * Any broker can handle the request.
+ *
+ * <p>Versions 0 and 1 behave the same.
  */
 public final class DescribeClientQuotasHandler
     implements Handler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
   private final Supplier<QuotaRules> rules;
 
-  /** Answers from what this broker knows of the cluster. */
   public DescribeClientQuotasHandler(Supplier<QuotaRules> rules) {
     this.rules = rules;
   }

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Tells the cluster's id, its controller and its brokers (KIP-700).
+ * Handles DescribeCluster: returns the cluster ID, the controller and the brokers (KIP-700).
  *
- * <p>Versions 0 to 2. 1: the client says whether it takes us for a broker or a controller
- * (KIP-919). 2: no broker here is ever fenced.
+ * <p>Versions 0 to 2. Version 1 adds the endpoint type, broker or controller (KIP-919). Version 2
+ * adds the fenced flag, which is always false.
  */
 public final class DescribeClusterHandler
     implements Handler<DescribeCluster.Request, DescribeCluster.Response> {
@@ -27,9 +27,6 @@ public final class DescribeClusterHandler
 
   private final Supplier<ClusterImage> image;
 
-  /**
-   * @param image the cluster as it is known now
-   */
   public DescribeClusterHandler(Supplier<ClusterImage> image) {
     this.image = image;
   }

@@ -29,24 +29,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Describes the settings of topics and of this broker: value, source, type, and what else would
- * apply (KIP-133, KIP-226, KIP-569).
+ * Handles DescribeConfigs: returns the value, source, type and synonyms of each config of a
+ * resource (KIP-133, KIP-226, KIP-569).
  *
- * <p>Versions 0 to 4. 0: only whether the value is a default. 1: sources and synonyms. 3: types and
- * documentation.
+ * <p>Versions 0 to 4. Version 0 reports only whether a value is the default. Version 1 adds sources
+ * and synonyms, and version 3 types and documentation.
  */
 public final class DescribeConfigsHandler
     implements Handler<DescribeConfigs.Request, DescribeConfigs.Response> {
-  /** How many descriptions one request keeps for other resources that have the same config. */
+  /**
+   * Maximum number of descriptions that one request caches for reuse by resources with the same
+   * config.
+   */
   private static final int MAX_CACHED = 256;
 
   private final ClusterMember member;
   private final BrokerConfig config;
 
-  /**
-   * @param member knows the settings of topics
-   * @param config the broker's own
-   */
   public DescribeConfigsHandler(ClusterMember member, BrokerConfig config) {
     this.member = member;
     this.config = config;
@@ -84,12 +83,12 @@ public final class DescribeConfigsHandler
         () -> answer.send(new DescribeConfigs.Response(0, new Results(context, request))));
   }
 
-  /** Everything that the description of a resource depends on, besides the broker's config. */
+  /** Everything that a resource's description depends on, besides the broker config. */
   private record Source(byte type, boolean named, Map<String, String> config) {}
 
   /**
-   * Computes each result when the encoder asks for it. A result is hundreds of times as large as
-   * its resource's name, so only one exists at a time, and the response limit ends the work.
+   * Computes each result when the encoder reads it. A result is hundreds of times larger than its
+   * request entry, so only one exists at a time, and the response size limit stops the work.
    */
   private final class Results extends AbstractList<Result> {
     private final RequestContext context;
@@ -187,8 +186,8 @@ public final class DescribeConfigsHandler
         default -> throw ConfigResources.unsupported(source.type);
       };
     } catch (ConfigException e) {
-      // It was written to ZooKeeper directly; naming the bad value is more use than hiding the
-      // rest.
+      // The invalid value was written directly to ZooKeeper. Report it so that the operator can fix
+      // it.
       throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
   }
@@ -217,7 +216,8 @@ public final class DescribeConfigsHandler
         description.name(),
         description.value(),
         description.readOnly(),
-        version == 0 && description.source() == ConfigSource.DEFAULT, // later versions: the source
+        // later versions report the source instead
+        version == 0 && description.source() == ConfigSource.DEFAULT,
         (byte) description.source().code(),
         description.sensitive(),
         synonyms,

@@ -21,14 +21,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * DescribeDelegationToken: the tokens that somebody owns or may renew, and those of others that he
- * may see. Versions 0 to 3.
+ * Handles DescribeDelegationToken: returns the tokens that the client owns or may renew, and other
+ * tokens that it is authorized to describe. Versions 0 to 3.
  */
 public final class DescribeDelegationTokenHandler
     implements Handler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
   private final TokenDesk desk;
 
-  /** Finds tokens there. */
   public DescribeDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
   }

@@ -19,10 +19,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * DescribeGroups: classic groups with their members.
+ * Handles DescribeGroups: describes classic groups and their members.
  *
- * <p>Versions 0 to 6. A group that does not exist is one in state Dead, and from 6 on
- * GROUP_ID_NOT_FOUND. What members sent and got is shown only while the group is stable.
+ * <p>Versions 0 to 6. An unknown group is reported in state Dead, and from version 6 with
+ * GROUP_ID_NOT_FOUND. Member metadata and assignments are included only while the group is stable.
  */
 public final class DescribeGroupsHandler
     implements Handler<DescribeGroups.Request, DescribeGroups.Response> {
@@ -31,7 +31,6 @@ public final class DescribeGroupsHandler
 
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public DescribeGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }

@@ -32,12 +32,13 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the log directories of this broker: their state, the partitions in them and their sizes
- * (KIP-113).
+ * Handles DescribeLogDirs: returns the state of this broker's log directories, and their partitions
+ * and sizes (KIP-113).
  *
- * <p>Versions 0 to 5. 4: size and free space of the volume. No topics (null) means all of them. A
- * directory that has failed answers {@code KAFKA_STORAGE_ERROR}. A log that is being moved to a
- * directory shows there as a future one, with what it lacks as its lag; the lag of others is 0.
+ * <p>Versions 0 to 5. Version 4 adds the total and usable space of the volume. A null topic list
+ * means all topics. An offline directory gets {@code KAFKA_STORAGE_ERROR}. A replica that is being
+ * moved appears in the target directory as a future replica with its offset lag; the lag of other
+ * replicas is 0.
  */
 public final class DescribeLogDirsHandler
     implements Handler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
@@ -47,10 +48,12 @@ public final class DescribeLogDirsHandler
   private final DiskReads reads;
 
   /**
-   * @param table the partitions served here
-   * @param directories where they lie
-   * @param mover knows those that are on their way
-   * @param reads runs what may wait for disks
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param directories the log directories
+   * @param mover tracks the moves in progress
+   * @param reads runs blocking disk I/O
    */
   public DescribeLogDirsHandler(
       PartitionTable table, LogDirectories directories, LogMover mover, Executor reads) {

@@ -17,19 +17,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lists the producers that partitions remember, with their open transactions (KIP-664): what {@code
- * kafka-transactions.sh find-hanging} goes by.
+ * Handles DescribeProducers: lists the producer state of partitions, including open transactions
+ * (KIP-664). It is used by {@code kafka-transactions.sh find-hanging}.
  *
- * <p>Version 0. Only the leader of a partition answers for it.
+ * <p>Version 0. Only a partition's leader can describe it.
  */
 public final class DescribeProducersHandler
     implements Handler<DescribeProducers.Request, DescribeProducers.Response> {
   private final PartitionLookup partitions;
 
-  /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   */
   public DescribeProducersHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
   }

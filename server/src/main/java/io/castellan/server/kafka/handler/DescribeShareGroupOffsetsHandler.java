@@ -27,10 +27,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * DescribeShareGroupOffsets: where share groups are in partitions, and how many records they have
- * not read (KIP-932). Partitions that a group has not begun with are answered with offset -1.
+ * Handles DescribeShareGroupOffsets: returns share groups' start offsets and lag (KIP-932). A
+ * partition that the group has not initialized gets offset -1.
  *
- * <p>Versions 0 and 1. 1: the number of records (KIP-1226).
+ * <p>Versions 0 and 1. Version 1 adds the lag (KIP-1226).
  */
 public final class DescribeShareGroupOffsetsHandler
     implements Handler<DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
@@ -42,10 +42,12 @@ public final class DescribeShareGroupOffsetsHandler
   private record Wanted(String topic, Uuid topicId, int partition) {}
 
   /**
-   * @param shards of this broker
-   * @param cluster which topics there are
-   * @param store has where groups are
-   * @param ends has where logs end
+   * Creates the handler.
+   *
+   * @param shards this broker's group coordinator shards
+   * @param cluster supplies the current cluster image
+   * @param store holds the groups' offsets
+   * @param ends fetches the partitions' end offsets
    */
   public DescribeShareGroupOffsetsHandler(
       KeyedShards<GroupShard> shards,
@@ -105,7 +107,7 @@ public final class DescribeShareGroupOffsetsHandler
     }
   }
 
-  /** What is asked for, or else all that the group has begun with. */
+  /** Returns the requested partitions, or all initialized ones if the request lists no topics. */
   private List<Wanted> wanted(
       DescribeShareGroupOffsets.Request.Group group,
       Map<Uuid, Set<Integer>> begun,
@@ -163,7 +165,9 @@ public final class DescribeShareGroupOffsetsHandler
   }
 
   /**
-   * @param end of the log; -1 unknown
+   * Encodes one partition's result.
+   *
+   * @param end the partition's end offset, or -1 if unknown
    */
   private static DescribeShareGroupOffsets.Response.Partition encode(
       Wanted one, ErrorCode error, StateSummary summary, long end) {

@@ -21,20 +21,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes topics in pages of some partitions each, in the order of their names (KIP-966): what
- * admin clients of 3.8 and later ask when they are given names.
+ * Handles DescribeTopicPartitions: describes topics in name order, in pages with a limited number
+ * of partitions (KIP-966). Admin clients from Kafka 3.8 on use it to describe topics by name.
  *
- * <p>Version 0. No topics means all. A cursor names the partition that a page begins with, and must
- * be of a topic that is asked for. There never are replicas that may lead though they are not in
- * sync, which only KRaft tells; they are not left out (null), as admin clients of 3.9 fail at that.
+ * <p>Version 0. An empty topic list means all topics. The cursor names the first partition of a
+ * page and must belong to a requested topic. Eligible leader replicas exist only in KRaft, so their
+ * lists are always empty. They are not null, because Kafka 3.9 admin clients fail on null.
  */
 public final class DescribeTopicPartitionsHandler implements Handler<Request, Response> {
   private final Supplier<ClusterImage> image;
   private final int maxPartitions;
 
   /**
-   * @param image the cluster as it is known now
-   * @param maxPartitions {@code max.request.partition.size.limit}
+   * Creates the handler.
+   *
+   * @param maxPartitions the value of {@code max.request.partition.size.limit}
    */
   public DescribeTopicPartitionsHandler(Supplier<ClusterImage> image, int maxPartitions) {
     this.image = image;
@@ -78,13 +79,13 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
             || topics.stream().anyMatch(topic -> topic.name().equals(cursor.topicName())));
   }
 
-  /** A topic of which no more is told than the name that it was asked for by. */
+  /** Returns a topic result that contains only the requested name and an error. */
   private static Response.Topic refused(String name, ErrorCode error) {
     return new Response.Topic(
         error.code(), name, Uuid.ZERO, false, List.of(), AuthorizedOperations.NOT_ASKED);
   }
 
-  /** One answer. */
+  /** Builds one page of the response. */
   private final class Page {
     private final ClusterImage now;
     private final RequestContext context;
@@ -124,7 +125,7 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
           break;
         }
       }
-      topics.addAll(refused); // behind the others, as in stock
+      topics.addAll(refused); // unauthorized topics come last, as in Apache Kafka
       return new Response(0, topics, next);
     }
 
@@ -132,7 +133,10 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
       return context.mayWithTopic(Operation.DESCRIBE, name);
     }
 
-    /** Adds what there is room for; returns where the next page begins, null if all is said. */
+    /**
+     * Adds as many of the topic's partitions as fit, and returns the cursor of the next page, or
+     * null if all fit.
+     */
     private Response.@Nullable Cursor describe(String name) {
       if (room == 0) {
         return new Response.Cursor(name, 0);
@@ -177,7 +181,7 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
           partition.leaderEpoch(),
           partition.replicas(),
           partition.isr(),
-          List.of(), // the Java client does not take null, though it may be
+          List.of(), // the schema allows null, but the Java client does not
           List.of(),
           view.offline(partition));
     }

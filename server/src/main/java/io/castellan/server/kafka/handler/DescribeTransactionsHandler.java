@@ -20,12 +20,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** How transactional ids stand, and what their transactions write to (KIP-664). Version 0. */
+/**
+ * Handles DescribeTransactions: returns the state and partitions of transactions by transactional
+ * ID (KIP-664). Version 0.
+ */
 public final class DescribeTransactionsHandler
     implements Handler<DescribeTransactions.Request, DescribeTransactions.Response> {
   private final KeyedShards<TxnShard> transactions;
 
-  /** Answers from the shards of this broker. */
   public DescribeTransactionsHandler(KeyedShards<TxnShard> transactions) {
     this.transactions = transactions;
   }

@@ -21,15 +21,14 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * DescribeUserScramCredentials: which users have passwords for SCRAM (KIP-554). Version 0. Any
- * broker answers.
+ * Handles DescribeUserScramCredentials: returns users' SCRAM mechanisms and iteration counts
+ * (KIP-554). Any broker can handle the request. Version 0.
  */
 public final class DescribeUserScramCredentialsHandler
     implements Handler<
         DescribeUserScramCredentials.Request, DescribeUserScramCredentials.Response> {
   private final Supplier<ClusterImage> image;
 
-  /** Answers from what this broker knows of the cluster. */
   public DescribeUserScramCredentialsHandler(Supplier<ClusterImage> image) {
     this.image = image;
   }

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers requests that look into files, on threads that may wait for a disk: an event loop that
- * did would make all of its connections wait. Any thread.
+ * Runs requests that read files on threads that may block on disk I/O, because a blocked event loop
+ * would stall all of its connections. Thread-safe.
  */
 final class DiskReads {
   private static final Logger log = LoggerFactory.getLogger(DiskReads.class);
@@ -20,7 +20,7 @@ final class DiskReads {
     this.executor = executor;
   }
 
-  /** Works an answer out and sends it. */
+  /** Computes the response on a disk thread and sends it. */
   <R extends Record> void answer(RequestContext context, Answer<R> answer, Supplier<R> work) {
     executor.execute(
         () -> {
@@ -28,8 +28,8 @@ final class DiskReads {
           try {
             response = work.get();
           } catch (RuntimeException bug) {
-            log.error("handler failed request=[{}]", context, bug);
-            answer.close("handler failed");
+            log.error("Unexpected error in request handler request=[{}]", context, bug);
+            answer.close("unexpected error in the request handler");
             return;
           }
           answer.send(response);

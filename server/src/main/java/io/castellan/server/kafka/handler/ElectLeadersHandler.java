@@ -19,10 +19,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Elects leaders on request (KIP-183, KIP-460).
+ * Handles ElectLeaders (KIP-183, KIP-460).
  *
- * <p>Versions 0 to 2. 1: unclean elections, and not only preferred ones. Whoever asks for all
- * partitions is told only of those where something was to be done.
+ * <p>Versions 0 to 2. Version 1 adds unclean elections to preferred ones. A request for all
+ * partitions omits from the response those that needed no election.
  */
 public final class ElectLeadersHandler
     implements Handler<ElectLeaders.Request, ElectLeaders.Response> {
@@ -30,9 +30,6 @@ public final class ElectLeadersHandler
 
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public ElectLeadersHandler(ClusterMember member) {
     this.member = member;
   }
@@ -119,7 +116,7 @@ public final class ElectLeadersHandler
             .toList());
   }
 
-  /** Stock's words, which the tools print. */
+  /** Returns Apache Kafka's message for an error, which the admin tools print. */
   private static @Nullable String message(
       ElectionType type, TopicPartition partition, ErrorCode error) {
     return switch (error) {

@@ -15,11 +15,11 @@ import io.castellan.server.kafka.txn.TxnProducer;
 import io.castellan.server.kafka.txn.TxnShard;
 
 /**
- * Commits or aborts a producer's transaction (KIP-98); answered when that is decided for good,
- * while the partitions are still being told.
+ * Handles EndTxn: commits or aborts a producer's transaction (KIP-98). It responds once the
+ * decision is durable, while the markers are still being written.
  *
- * <p>Versions 0 to 5. 2: {@code PRODUCER_FENCED}. 5: the producer gets its next epoch with the
- * answer, and may abort what it has not begun (KIP-890).
+ * <p>Versions 0 to 5. Version 2 adds {@code PRODUCER_FENCED}. In version 5 the response carries the
+ * producer's next epoch, and a transaction that has not started can be aborted (KIP-890).
  */
 public final class EndTxnHandler implements Handler<EndTxn.Request, EndTxn.Response> {
   private static final int FENCED_SINCE = 2;
@@ -28,8 +28,10 @@ public final class EndTxnHandler implements Handler<EndTxn.Request, EndTxn.Respo
   private final EpochRequests epochs;
 
   /**
-   * @param ids where the ids come from of producers whose epochs are used up
-   * @param transactions the shards of this broker
+   * Creates the handler.
+   *
+   * @param ids provides a new producer ID when a producer's epoch is exhausted
+   * @param transactions this broker's transaction coordinator shards
    */
   public EndTxnHandler(ProducerIds ids, KeyedShards<TxnShard> transactions) {
     this.epochs = new EpochRequests(ids, transactions);

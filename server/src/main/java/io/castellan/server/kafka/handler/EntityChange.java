@@ -16,9 +16,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * One change of the settings of a topic, a broker, a user, a client, an address, a group or of
- * clients' metrics: from what stands in ZooKeeper, and again from there when somebody else changes
- * it at the same time.
+ * Updates the config of one entity (topic, broker, user, client, IP address, group or client
+ * metrics subscription) in ZooKeeper with a read-modify-write, and retries after a concurrent
+ * modification.
  */
 final class EntityChange {
   private static final long VISIBLE_WITHIN_MS = 1000;
@@ -31,26 +31,30 @@ final class EntityChange {
   private final String path;
   private final Executor executor;
 
-  /** How settings change. */
+  /** Computes the new config from the stored one. */
   interface Change {
     /**
-     * Change them; may run more than once.
+     * Applies the change. May be called more than once.
      *
-     * @param settings as they stand, to be changed in place or not
-     * @return what they shall be
+     * @param settings a copy of the stored config, which may be modified in place
+     * @return the new config
      */
     Map<String, String> apply(Map<String, String> settings) throws RefusedException;
   }
 
   /**
-   * @param path of the entity below {@code /config}
+   * Creates an updater that computes the change on the calling thread.
+   *
+   * @param path the entity's path under {@code /config}
    */
   EntityChange(ClusterMember member, String path) {
     this(member, path, Runnable::run);
   }
 
   /**
-   * @param executor where the change is computed, if that takes long
+   * Creates an updater for changes that are slow to compute.
+   *
+   * @param executor computes the change
    */
   EntityChange(ClusterMember member, String path, Executor executor) {
     this.member = member;
@@ -58,7 +62,10 @@ final class EntityChange {
     this.executor = executor;
   }
 
-  /** Makes the change, and answers when this broker knows it, so that who asks next sees it. */
+  /**
+   * Applies the change and completes once this broker's image reflects it, so that the client's
+   * next request sees it.
+   */
   void apply(Change change, boolean validateOnly, Consumer<AdminError> done) {
     member
         .entityAdmin()
@@ -106,7 +113,10 @@ final class EntityChange {
             });
   }
 
-  /** Whether what was changed is seen; of the rest somebody else may have changed some since. */
+  /**
+   * Returns whether the changed keys have their new values. Other keys are ignored, since they may
+   * have been modified concurrently.
+   */
   private static boolean shows(
       Map<String, String> shown, Map<String, String> before, Map<String, String> after) {
     Set<String> names = new HashSet<>(before.keySet());

@@ -10,19 +10,19 @@ import io.castellan.server.kafka.txn.TxnShard;
 import java.util.function.Consumer;
 
 /**
- * Puts requests that end with an epoch to their coordinator, and once more with a new producer id
- * when it turns out to need one. From any thread.
+ * Submits InitProducerId and EndTxn requests to the transaction coordinator, and resubmits one with
+ * a new producer ID if it turns out to need one. Thread-safe.
  */
 final class EpochRequests {
   private final ProducerIds ids;
   private final KeyedShards<TxnShard> transactions;
 
-  /** A request that can be decided once more. */
+  /** A coordinator operation that can be run again. */
   interface Request {
     /**
-     * Decide. On the shard's lane.
+     * Runs the operation on the shard's lane.
      *
-     * @param spareId a producer id that nobody has; -1 for none
+     * @param spareId an unused producer ID, or -1 for none
      */
     void run(TxnShard shard, long spareId, Consumer<EpochGrant> answer, long nowMs, Effects out);
   }
@@ -33,9 +33,9 @@ final class EpochRequests {
   }
 
   /**
-   * Ask.
+   * Submits a request.
    *
-   * @param answer told what was granted, or the error
+   * @param answer receives the granted producer ID and epoch, or the error
    */
   void submit(String transactionalId, Request request, Consumer<EpochGrant> answer) {
     submit(transactionalId, request, RecordBatch.NO_PRODUCER_ID, answer);

@@ -7,12 +7,14 @@ import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 
-/** ExpireDelegationToken: ends a token, now or later. Versions 0 to 2. */
+/**
+ * Handles ExpireDelegationToken: expires a token immediately or after a given time. Versions 0 to
+ * 2.
+ */
 public final class ExpireDelegationTokenHandler
     implements Handler<ExpireDelegationToken.Request, ExpireDelegationToken.Response> {
   private final TokenDesk desk;
 
-  /** Changes tokens there. */
   public ExpireDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
   }

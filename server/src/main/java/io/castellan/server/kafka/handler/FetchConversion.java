@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rewrites what a fetch has found for a client of an older format. Off the event loop, since it
- * reads files.
+ * Down-converts fetched batches for clients that need an older message format. Reads files, so it
+ * must not run on an event loop.
  */
 final class FetchConversion {
   private static final Logger log = LoggerFactory.getLogger(FetchConversion.class);
@@ -30,11 +30,11 @@ final class FetchConversion {
   }
 
   /**
-   * Converts a slice. Where nothing in it is of use to the client, as with the ends of
-   * transactions, what follows it is taken instead, up to the end of what may be seen.
+   * Down-converts a slice. If it holds nothing that the client can use, such as only transaction
+   * markers, continues with the following data, up to the limit of the isolation level.
    *
-   * @param reading what the slice is for
-   * @param found taken over
+   * @param reading the partition result that the slice belongs to
+   * @param found the slice; this method takes ownership of it
    */
   FetchReading convert(FetchReading reading, LogSlice found, LogView view) {
     long offset = reading.target().wanted().fetchOffset();
@@ -61,7 +61,10 @@ final class FetchConversion {
       }
     } catch (StorageException | OutOfMemoryError e) {
       log.error(
-          "read failed partition={}-{}", reading.topic(), reading.target().wanted().partition(), e);
+          "Failed to read the log for down-conversion partition={}-{}",
+          reading.topic(),
+          reading.target().wanted().partition(),
+          e);
       return FetchReading.failed(reading.topic(), reading.target(), ErrorCode.KAFKA_STORAGE_ERROR);
     }
   }

@@ -23,32 +23,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads batches from the partitions that this broker leads, and waits for them when there are too
- * few.
+ * Handles Fetch: reads batches from this broker's partitions, and delays the response while too few
+ * bytes are available.
  *
- * <p>Versions 0 to 18. The answer holds whole batches by reference to their files; the last of a
- * partition may be cut short by the limits. The first partition with data answers at least one
- * whole batch, however large (KIP-74).
+ * <p>Versions 0 to 18. The response refers to batches in their files; a partition's last batch may
+ * be truncated by the size limits. The first partition with data returns at least one whole batch,
+ * however large (KIP-74).
  *
  * <ul>
- *   <li>0 to 3: batches are rewritten in the newest format that the version knows, magic 0 up to 1
- *       and magic 1 up to 3, while they are sent, unless {@code message.downconversion.enable} is
- *       false, which is answered with {@code UNSUPPORTED_VERSION}. Up to 2 the limit of a partition
- *       holds for its first message too, which is cut short: the client asks again for more.
- *       Followers are refused: their logs would not be this one's, and lack the ends of
- *       transactions. (Stock keeps older formats on disk where brokers ask like this.)
- *   <li>4: read_committed, with the aborted transactions. 7: sessions (KIP-227). 9: epoch of the
- *       leader (KIP-320). 10: zstd. 12: divergence of logs (KIP-595). 13: topics by id. 16: where a
- *       new leader is reached (KIP-951).
- *   <li>Differs from stock: where an old consumer's offset is followed by nothing but the ends of
- *       transactions, stock sends an entry that cannot be read, which some clients take for a
- *       message that is too large; here what follows is read, or waited for.
+ *   <li>Versions 0 to 3: batches are down-converted while they are sent, to magic 0 up to version 1
+ *       and to magic 1 up to version 3. If {@code message.downconversion.enable} is false, the
+ *       result is {@code UNSUPPORTED_VERSION}. Up to version 2 the partition limit also applies to
+ *       the first message, which is truncated, so the client must retry with a larger limit.
+ *       Followers are rejected, because their logs would differ from the leader's and lack
+ *       transaction markers. (Apache Kafka keeps the older formats on disk in such clusters.)
+ *   <li>Version 4 adds read_committed with aborted transactions, 7 fetch sessions (KIP-227), 9 the
+ *       leader epoch (KIP-320), 10 zstd, 12 diverging epochs (KIP-595), 13 topic IDs, and 16 the
+ *       new leader's endpoint (KIP-951).
+ *   <li>Difference from Apache Kafka: if only transaction markers follow an old consumer's offset,
+ *       Apache Kafka sends an unreadable entry that some clients mistake for an oversized message.
+ *       Castellan reads or waits for the next records instead.
  * </ul>
  */
 public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response> {
   private static final Logger log = LoggerFactory.getLogger(FetchHandler.class);
 
-  /** The first version whose topics are named by id. */
+  /** The first version that identifies topics by ID. */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
   private final PartitionLookup partitions;
@@ -61,13 +61,15 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
   private volatile boolean toldOfOldFollowers;
 
   /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   * @param sessions those of the broker
-   * @param reads runs what may wait for disks
-   * @param limits of one answer, and of backfills
-   * @param traffic counts
-   * @param throttle of what is sent to followers
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param sessions the broker's fetch session cache
+   * @param reads runs blocking disk reads
+   * @param limits the limits on response size and backfill
+   * @param traffic records fetch metrics
+   * @param throttle the leader-side replication throttle
    */
   public FetchHandler(
       PartitionTable table,
@@ -112,8 +114,9 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
         && !toldOfOldFollowers) {
       toldOfOldFollowers = true;
       log.warn(
-          "follower refused, it asks for records in a format before 0.11 broker={}: raise"
-              + " inter.broker.protocol.version on all brokers that have an older one",
+          "Rejecting fetches from a follower that requests a message format older than Kafka 0.11."
+              + " Raise inter.broker.protocol.version on all brokers that use such a version"
+              + " brokerId={}",
           request.replicaId());
     }
     BackfillTurns turns = turnsByLoop.computeIfAbsent(context.eventLoop(), this::newTurns);
@@ -138,7 +141,7 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
         limits.backfillPercent());
   }
 
-  /** An answer without partitions, that says at most what is wrong with the session. */
+  /** Returns a response without partitions, with at most a session-level error. */
   static Fetch.Response failed(ErrorCode error, int sessionId) {
     return new Fetch.Response(0, error.code(), sessionId, List.of(), List.of());
   }

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Fetch request until it is answered: reads, and if that is too little waits and reads again.
- * Owned by the connection's event loop, which lends it to a reader's lane for what may wait for a
- * disk.
+ * A Fetch request in progress: reads its partitions and, if too few bytes are available, waits and
+ * reads again. Owned by the connection's event loop, which hands it to a reader lane for work that
+ * may block on disk.
  */
 final class FetchInFlight {
   private static final Logger log = LoggerFactory.getLogger(FetchInFlight.class);
@@ -68,13 +68,14 @@ final class FetchInFlight {
             reader.replica() == null
                 ? (int) Math.min(maxBytes, mostAtOnce(context))
                 : Integer.MAX_VALUE);
-    // More than the answer may hold is never found.
+    // A minimum above the maximum could never be reached.
     this.minBytes = Math.min(Math.max(request.minBytes(), 0), this.maxBytes);
     this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
   }
 
   void start() {
-    context.releaseFrame(); // nothing of the request refers to it, and a fetch may wait for minutes
+    // the decoded request does not refer to the frame, and a fetch may wait for minutes
+    context.releaseFrame();
     attempt();
   }
 
@@ -104,11 +105,14 @@ final class FetchInFlight {
     send(round);
   }
 
-  /** Thrown after a wait or on another thread, it would reach nobody, and the connection hang. */
+  /**
+   * Closes the connection after an unexpected error. After a delay or on another thread there is no
+   * caller to catch it, and the connection would hang.
+   */
   private void fail(FetchRound round, RuntimeException bug) {
-    log.error("fetch failed request=[{}]", context, bug);
+    log.error("Unexpected error while handling a fetch request=[{}]", context, bug);
     round.discard();
-    answer.close("fetch failed");
+    answer.close("unexpected error while handling a fetch");
   }
 
   private boolean isDue(FetchRound round) {
@@ -123,7 +127,10 @@ final class FetchInFlight {
     return context.quotas().mostAtOnce(LIMIT, context.principal().name(), context.clientId());
   }
 
-  /** As in stock, a consumer over its limit is given nothing, and asks again when it may. */
+  /**
+   * Sends the response. As in Apache Kafka, a consumer over its quota gets an empty response and
+   * fetches again after the throttle time.
+   */
   private void send(FetchRound round) {
     if (reader.replica() == null && context.charge(LIMIT, (double) round.bytes()) > 0) {
       context
@@ -141,8 +148,8 @@ final class FetchInFlight {
   }
 
   /**
-   * Off the event loop: whoever reads a log from its beginning must not make the others wait that
-   * share the loop.
+   * Continues on a reader lane, so that a consumer reading old data does not block the other
+   * connections of its event loop.
    */
   private void goOnAside(FetchRound round, Backfill backfill) {
     try (backfill) {
@@ -173,9 +180,9 @@ final class FetchInFlight {
   }
 
   /**
-   * Brings what was found into memory, or rewrites it for an older client.
+   * Loads the fetched data into the page cache, or down-converts it for an old client.
    *
-   * @return false if all of it is of no use to such a client, which can wait for more
+   * @return false if down-conversion left no data and the fetch can keep waiting
    */
   private boolean prepare(FetchRound round, Backfill backfill) {
     if (!needsConversion(round)) {
@@ -202,7 +209,7 @@ final class FetchInFlight {
     context.closeHooks().addWait(onInputClosed);
   }
 
-  /** The client has stopped sending and may be gone: respond with what there is. */
+  /** Ends the delay because the client has closed its output and may be gone. */
   private void expire() {
     deadlineNanos = System.nanoTime();
     if (wait != null) {
@@ -226,7 +233,7 @@ final class FetchInFlight {
     }
   }
 
-  /** The connection is gone. */
+  /** Abandons the fetch because the connection has closed. */
   private void cancel() {
     stopTimer();
     if (wait != null) {

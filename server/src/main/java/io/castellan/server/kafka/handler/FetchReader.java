@@ -6,25 +6,26 @@ import io.castellan.server.kafka.log.Isolation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who fetches, and what follows from it.
+ * The parameters of a fetch that depend on who sent it.
  *
- * @param isolation how far it may see
- * @param replica the follower that it is; null for consumers
- * @param rack where a consumer stands; empty when it does not say
- * @param anyReplica whether it may be served by a follower (KIP-392)
+ * @param isolation how far in the log the client may read
+ * @param replica the fetching follower, or null for a consumer
+ * @param rack the consumer's rack, or empty if it sent none
+ * @param anyReplica whether a follower may serve the fetch (KIP-392)
  */
 record FetchReader(
     Isolation isolation, @Nullable FetchingReplica replica, String rack, boolean anyReplica) {
   private static final int CONSUMER = -1;
 
-  /** The first version whose clients may read from followers. */
+  /** The first version in which consumers can fetch from followers. */
   private static final int FIRST_WITH_RACKS = 11;
 
   static FetchReader of(Fetch.Request request, int version, ReplicationThrottle throttle) {
     FetchingReplica replica = FetchingReplica.of(request, throttle);
     boolean consumer = replica == null && request.replicaId() == CONSUMER;
     return new FetchReader(
-        consumer ? isolation(request) : Isolation.LOG_END, // or a debugging consumer (-2)
+        // for followers and debugging consumers (replica ID -2)
+        consumer ? isolation(request) : Isolation.LOG_END,
         replica,
         request.rackId(),
         consumer && version >= FIRST_WITH_RACKS);

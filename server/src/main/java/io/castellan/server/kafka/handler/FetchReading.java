@@ -17,19 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one partition has for a fetch.
+ * The result of fetching one partition.
  *
- * @param topic the topic's name, null if no topic has the id that was asked for
- * @param target what was asked
- * @param error {@code NONE}, or why there is nothing
- * @param view the log as it was read, null if there is an error
- * @param slice the batches as they are stored; this holds them, or {@code records} does
- * @param records the batches converted, or as a backfill sends them
- * @param maxBytes how many bytes of this partition were wanted at most
- * @param aborted the transactions aborted among them, null unless only committed ones were asked
- *     for
- * @param divergence where the client's log leaves this one's, null if it does not
- * @param preferredReplica who is to be asked instead, -1 for nobody
+ * @param topic the topic name, or null if the requested topic ID is unknown
+ * @param target the requested partition
+ * @param error the error, or {@code NONE}
+ * @param view the log snapshot that was read, or null on error
+ * @param slice the batches in their stored form; at most one of this and {@code records} is set
+ * @param records the batches after down-conversion or wrapped for a backfill
+ * @param maxBytes the size limit that applied to this partition
+ * @param aborted the aborted transactions among the batches, or null unless the fetch is
+ *     read_committed
+ * @param divergence the epoch and offset at which the client's log diverges, or null
+ * @param preferredReplica the preferred read replica, or -1 for none
  */
 record FetchReading(
     @Nullable String topic,
@@ -53,7 +53,7 @@ record FetchReading(
 
   private static final int NOBODY = -1;
 
-  /** Refused before any log was looked for. */
+  /** Errors that occur before any log is read. */
   private static final Set<ErrorCode> NEVER_READ =
       Set.of(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -69,7 +69,7 @@ record FetchReading(
     return new FetchReading(topic, target, ErrorCode.NONE, view, null, null, 0, null, end, NOBODY);
   }
 
-  /** Another replica is nearer to the client. */
+  /** Returns a result that redirects the client to a preferred read replica. */
   static FetchReading elsewhere(String topic, FetchTarget target, LogView view, int replica) {
     return new FetchReading(
         topic, target, ErrorCode.NONE, view, null, null, 0, null, null, replica);
@@ -95,17 +95,19 @@ record FetchReading(
         topic, target, error, view, null, instead, maxBytes, aborted, divergence, preferredReplica);
   }
 
-  /** Whether the records can be sent without waiting for a disk. */
+  /** Returns whether the records can be sent without blocking on disk. */
   boolean isAtHand() {
     return slice == null || slice.isAtHand();
   }
 
-  /** How many bytes of records it has. */
   int sizeInBytes() {
     return slice != null ? slice.sizeInBytes() : records == null ? 0 : records.sizeInBytes();
   }
 
-  /** The same with its records in memory; an error where they cannot be read. */
+  /**
+   * Returns this result with its records loaded into the page cache, or an error result if they
+   * cannot be read.
+   */
   FetchReading brought(Backfill backfill) {
     if (slice == null || slice.isAtHand()) {
       return this;
@@ -113,13 +115,13 @@ record FetchReading(
     try {
       return slice.bring() ? this : withRecords(backfill.take(slice));
     } catch (StorageException e) {
-      log.error("read failed partition={}-{}", topic, target.wanted().partition(), e);
+      log.error("Failed to read the log partition={}-{}", topic, target.wanted().partition(), e);
       slice.release();
       return failed(topic, target, ErrorCode.KAFKA_STORAGE_ERROR);
     }
   }
 
-  /** Whether the client must hear of it at once, however few records there are. */
+  /** Returns whether the fetch must complete immediately, regardless of its size. */
   boolean isNewsInItself() {
     return error != ErrorCode.NONE || divergence != null || preferredReplica >= 0;
   }
@@ -133,7 +135,7 @@ record FetchReading(
     }
   }
 
-  /** What the client is told; takes over what this holds. */
+  /** Converts this result to a response entry, which takes ownership of the records. */
   Fetch.Response.PartitionData answer(int version, LeaderHints hints) {
     return new Fetch.Response.PartitionData(
         target.wanted().partition(),
@@ -155,7 +157,7 @@ record FetchReading(
     if (aborted != null) {
       return aborted.stream().map(FetchReading::toAnswer).toList();
     }
-    return NEVER_READ.contains(error) ? List.of() : null; // as stock has it
+    return NEVER_READ.contains(error) ? List.of() : null; // matches Apache Kafka
   }
 
   private RecordsPayload payload() {
@@ -171,7 +173,8 @@ record FetchReading(
 
   private short errorCode(int version) {
     return error == ErrorCode.KAFKA_STORAGE_ERROR && version < 6
-        ? ErrorCode.NOT_LEADER_OR_FOLLOWER.code() // the client knows no better one
+        // older clients do not know KAFKA_STORAGE_ERROR
+        ? ErrorCode.NOT_LEADER_OR_FOLLOWER.code()
         : error.code();
   }
 

@@ -27,24 +27,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pass of a fetch over its partitions: what each of them has at this moment. It holds the
- * slices that it found until {@link #response} hands them on, or {@link #discard} lets go of them.
- * Belongs to the request, which may hand it from thread to thread.
+ * One pass of a fetch over its partitions. It owns the slices that it read until {@link #response}
+ * passes them on or {@link #discard} releases them. Owned by the request, which may hand it from
+ * one thread to another.
  *
- * <p>The pass begins on the event loop, which must not wait for a disk. The first log that might
- * make it wait is put off, and so are all after it that have records, since each gets what those
- * before have left of the answer's size: {@link #readPutOff} reads them.
+ * <p>The pass starts on the event loop, which must not block on disk. The first read that might
+ * block is deferred, and so is every later partition with records, because each partition's byte
+ * budget depends on those before it. {@link #readPutOff} performs the deferred reads.
  */
 final class FetchRound {
-  /** A log that is yet to be read, and the place of its reading among the others. */
+  /** A deferred read and the index of its result. */
   private record PutOff(int index, String topic, FetchTarget target, LogView view) {}
 
   private static final Logger log = LoggerFactory.getLogger(FetchRound.class);
 
-  /** The first version that knows zstd (KIP-110). */
+  /** The first version that supports zstd (KIP-110). */
   private static final int FIRST_WITH_ZSTD = 10;
 
-  /** The first version whose clients know batches of magic 2. */
+  /** The first version that supports record batches (magic 2). */
   static final int FIRST_WITH_BATCHES = 4;
 
   private final PartitionLookup partitions;
@@ -62,13 +62,16 @@ final class FetchRound {
   private long bytes;
   private final int minBytes;
 
-  /** Bytes that are ready and do not fit their partition's limit; counted up to the minimum. */
+  /**
+   * Available bytes that exceed their partition's limit, counted only until the fetch's minimum is
+   * reached.
+   */
   private long withheldBytes;
 
   private boolean mustAnswer;
   private boolean keepsUp;
 
-  /** Whether some of what was found is of a segment after which there are others to be read. */
+  /** Whether some data came from a segment that is followed by more readable segments. */
   private boolean inOlderSegment;
 
   FetchRound(
@@ -137,7 +140,7 @@ final class FetchRound {
       return FetchReading.elsewhere(topic, target, partition.view(), nearer);
     }
     boolean toTheEnd = isolation == Isolation.LOG_END;
-    long bytesBefore = // the view: see FetchWait
+    long bytesBefore = // read before the view; see FetchWait
         toTheEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
     if (wanted.lastFetchedEpoch() >= 0) {
@@ -151,7 +154,8 @@ final class FetchRound {
     }
     if (replica != null && replica.isHeldBack(partition, role)) {
       replica.has(partition, role.leaderEpoch(), wanted);
-      return FetchReading.of(topic, target, view, null, 0, null); // and no watch: time must pass
+      // no watch: only time lifts the throttle
+      return FetchReading.of(topic, target, view, null, 0, null);
     }
     FetchWait.Watch watch =
         new FetchWait.Watch(
@@ -173,8 +177,9 @@ final class FetchRound {
   }
 
   /**
-   * A replica in sync that stands in the consumer's rack, while we do not; or -1 (KIP-392). Nobody
-   * is sent there for an offset that it may not have: it would send him back, for ever.
+   * Returns an in-sync replica in the consumer's rack, or -1 if there is none or this broker is in
+   * that rack (KIP-392). Call it only for offsets that every in-sync replica has, or the consumer
+   * would be redirected back and forth forever.
    */
   private int nearer(PartitionRole role) {
     return reader.anyReplica() && !reader.rack().isEmpty() && role.leads()
@@ -194,16 +199,16 @@ final class FetchRound {
     return FetchReading.of(topic, target, view, null, 0, null);
   }
 
-  /** Whether nothing has been put off. */
+  /** Returns whether no read was deferred. */
   boolean isRead() {
     return putOff.isEmpty();
   }
 
-  /** Reads what has been put off. May wait for disks, so not on an event loop. */
+  /** Performs the deferred reads. May block on disk, so it must not run on an event loop. */
   void readPutOff() {
     for (PutOff one : putOff) {
       FetchReading reading =
-          one.view.isCutSince() // deposed while this waited for its lane
+          one.view.isCutSince() // leadership was lost while the read was queued
               ? FetchReading.failed(one.topic, one.target, ErrorCode.NOT_LEADER_OR_FOLLOWER)
               : requireNonNull(readLog(one.topic, one.target, one.view, true));
       mustAnswer |= reading.isNewsInItself();
@@ -212,12 +217,15 @@ final class FetchRound {
     putOff.clear();
   }
 
-  /** Null if it would have to wait, and may not. */
+  /**
+   * Reads one partition's log. Returns null if the read would block and blocking is not allowed.
+   */
   private @Nullable FetchReading readLog(
       String topic, FetchTarget target, LogView view, boolean mayWait) {
     Fetch.Request.Partition wanted = target.wanted();
     int maxBytes = Math.min(Math.max(wanted.partitionMaxBytes(), 0), remainingBytes);
-    // Before version 3 each partition is given something; its first message is cut when it is sent.
+    // Before version 3 every partition returns data; an oversized first message is truncated when
+    // it is sent.
     boolean wholeFirstBatch = context.version() < 3 ? maxBytes > 0 : bytes == 0;
     LogSlice slice = null;
     try {
@@ -246,7 +254,7 @@ final class FetchRound {
       slice = null;
       return found;
     } catch (StorageException e) {
-      log.error("read failed partition={}-{}", topic, wanted.partition(), e);
+      log.error("Failed to read the log partition={}-{}", topic, wanted.partition(), e);
       return FetchReading.failed(topic, target, ErrorCode.KAFKA_STORAGE_ERROR);
     } finally {
       if (slice != null) {
@@ -256,8 +264,8 @@ final class FetchRound {
   }
 
   /**
-   * How many bytes follow a slice that its limit has cut short. They count towards the minimum:
-   * waiting cannot make this partition's part of the response any larger.
+   * Returns the number of available bytes after a slice that was cut short by its limit. They count
+   * towards the minimum, because waiting cannot make this partition's part of the response larger.
    */
   private int withheld(LogView view, long offset, LogSlice slice, boolean mayWait) {
     int wanted = (int) Math.min(slice.sizeInBytes() + missingBytes(), Integer.MAX_VALUE);
@@ -271,7 +279,7 @@ final class FetchRound {
     return Math.max(0, ready - slice.sizeInBytes());
   }
 
-  /** What a client of this version cannot read, whatever there is. */
+  /** Returns the error if a client of this version cannot read the partition's format, or NONE. */
   private ErrorCode judgeFormat(PartitionProxy partition) {
     if (context.version() < FIRST_WITH_ZSTD
         && partition.config().compressionType().equals(Compression.ZSTD.codecName())) {
@@ -284,10 +292,10 @@ final class FetchRound {
   }
 
   /**
-   * Rewrites what was found for a client of an older format. May wait for disks, so not on an event
+   * Down-converts the results for an old client. May block on disk, so it must not run on an event
    * loop.
    *
-   * @param executor where the rest is rewritten while it is sent
+   * @param executor converts the remaining data while the response is sent
    */
   void convert(Executor executor) {
     FetchConversion conversion = new FetchConversion(context.version(), isolation, executor);
@@ -297,7 +305,8 @@ final class FetchRound {
       LogSlice slice = before.slice();
       LogView view = before.view();
       if (slice != null && view != null) {
-        // Taken over first: whatever happens, it is not released twice.
+        // Give up ownership first, so that the slice is not released twice if the conversion
+        // throws.
         readings.set(i, before.withoutSlice());
         FetchReading converted = conversion.convert(before, slice, view);
         readings.set(i, converted);
@@ -307,9 +316,10 @@ final class FetchRound {
     }
   }
 
-  /** Whether all that was found can be sent without waiting for a disk. */
+  /** Returns whether all results can be sent without blocking on disk. */
   boolean isAtHand() {
-    for (FetchReading reading : readings) { // asked on the event loop, for each fetch
+    for (FetchReading reading : readings) {
+      // a plain loop, because this runs on the event loop for every fetch
       if (!reading.isAtHand()) {
         return false;
       }
@@ -317,46 +327,52 @@ final class FetchRound {
     return true;
   }
 
-  /** Brings what was found into memory. May wait for disks, so not on an event loop. */
+  /**
+   * Loads the results into the page cache. May block on disk, so it must not run on an event loop.
+   */
   void bring(Backfill backfill) {
     readings.replaceAll(reading -> reading.brought(backfill));
   }
 
-  /** Whether some of what was found has just been written. */
+  /**
+   * Returns whether some of the data was written recently, which means that the client is caught
+   * up.
+   */
   boolean keepsUp() {
     return keepsUp;
   }
 
-  /** Whether something must be told at once, however few bytes there are. */
+  /** Returns whether the fetch must complete immediately, regardless of its size. */
   boolean mustAnswer() {
     return mustAnswer;
   }
 
   /**
-   * Whether the fetch need not wait for more records. A slice ends with its segment at the latest,
-   * so a reader of old segments gets them one by one, as from Apache Kafka, however small they are.
+   * Returns whether the fetch need not wait for more records. A slice never spans segments, so as
+   * in Apache Kafka old segments are returned one at a time, however small they are.
    */
   boolean isEnough() {
     return missingBytes() <= 0 || inOlderSegment;
   }
 
-  /** How many bytes have to arrive until the logs hold the fetch's minimum. */
+  /** Returns how many more bytes must be appended to reach the fetch's minimum. */
   long missingBytes() {
     return minBytes - bytes - withheldBytes;
   }
 
-  /** How many bytes were found. */
+  /** Returns the number of bytes read. */
   long bytes() {
     return bytes;
   }
 
   /**
-   * What to wait for. What a follower has all of, and knows to be so, rests instead: hundreds of
-   * fetches need not look at it.
+   * Returns the partitions to watch while the fetch is delayed. A partition that a follower has
+   * fully replicated, and whose high watermark it knows, is parked instead, so that later fetches
+   * skip it.
    */
   List<FetchWait.Watch> watches() {
     if (settled.isEmpty()) {
-      return watches; // as for every consumer
+      return watches; // always the case for consumers
     }
     List<FetchingReplica.Settled> told =
         settled.stream().filter(FetchingReplica.Settled::isTold).toList();
@@ -379,12 +395,12 @@ final class FetchRound {
     return true;
   }
 
-  /** Let go of what was found. */
+  /** Releases the slices that were read. */
   void discard() {
     readings.forEach(FetchReading::release);
   }
 
-  /** The answer, which takes over what was found. */
+  /** Builds the response, which takes ownership of the slices. */
   Fetch.Response response(Traffic traffic) {
     LeaderHints hints =
         new LeaderHints(partitions, context.listenerName(), context.version() >= 16);
@@ -413,7 +429,7 @@ final class FetchRound {
       discard();
       return FetchHandler.failed(outcome.error(), outcome.sessionId());
     }
-    rest(settled); // by this answer it knows all of them
+    rest(settled); // this response gives the follower their latest state
     return new Fetch.Response(
         0,
         ErrorCode.NONE.code(),
@@ -422,7 +438,10 @@ final class FetchRound {
         context.version() >= 16 ? hints.endpoints(Fetch.Response.NodeEndpoint::new) : List.of());
   }
 
-  /** Neighbours of one topic share an entry; a session may have a topic's partitions apart. */
+  /**
+   * Groups adjacent partitions of the same topic into one entry. In a session, a topic's partitions
+   * need not be adjacent.
+   */
   private List<Fetch.Response.FetchableTopicResponse> byTopic(
       List<Fetch.Response.PartitionData> answers, FetchScope.Outcome outcome) {
     List<Fetch.Response.FetchableTopicResponse> topics = new ArrayList<>();
@@ -430,7 +449,7 @@ final class FetchRound {
     List<Fetch.Response.PartitionData> ofTopic = List.of();
     for (int i = 0; i < answers.size(); i++) {
       if (!outcome.included().get(i)) {
-        readings.get(i).release(); // it holds nothing, or it would be news
+        readings.get(i).release(); // it holds no records, or it would be included
         continue;
       }
       FetchTarget target = readings.get(i).target();

@@ -19,8 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower behind a Fetch. By asking for what comes after an offset it says that it has all
- * before, which the partitions are told once for each request, however often that is tried.
+ * The follower that sent a Fetch request. Its fetch offset acknowledges all earlier records. That
+ * progress is reported to the partitions once per request, however many passes the fetch takes.
  */
 final class FetchingReplica {
   private record Progress(PartitionProxy partition, FollowerFetch fetch) {}
@@ -38,9 +38,9 @@ final class FetchingReplica {
   }
 
   /**
-   * Who asks; null for consumers of all kinds.
+   * Returns the follower that sent the request, or null for any kind of consumer.
    *
-   * @param throttle of what leaders send
+   * @param throttle the leader-side replication throttle
    */
   static @Nullable FetchingReplica of(Fetch.Request request, ReplicationThrottle throttle) {
     Fetch.Request.ReplicaState state = request.replicaState();
@@ -56,8 +56,8 @@ final class FetchingReplica {
   }
 
   /**
-   * What a broker is told that is no replica here. If it agrees on the epoch it may know of a
-   * reassignment that we have not heard of.
+   * Returns the error for a broker that is not a replica of the partition. If it sent a matching
+   * leader epoch, it may know of a reassignment that has not reached this broker yet.
    */
   ErrorCode unknownTo(Fetch.Request.Partition wanted) {
     return wanted.currentLeaderEpoch() >= 0
@@ -65,20 +65,21 @@ final class FetchingReplica {
         : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** Whether it is out of sync, and has had more than it may. */
+  /** Returns whether the follower is outside the ISR and over the replication quota. */
   boolean isHeldBack(PartitionProxy partition, PartitionRole role) {
     return !role.isr().contains(brokerId) && throttle.holdsBack(partition.topicPartition());
   }
 
-  /** Records of a partition are on their way to it. */
+  /** Charges bytes sent to the follower against the replication quota. */
   void onSent(String topic, int partition, int bytes) {
     throttle.onBytes(new TopicPartition(topic, partition), bytes);
   }
 
   /**
-   * What it has all of, and all of it committed, so that nobody waits for what it says next.
+   * A partition that the follower has fully replicated and that is fully committed, so no producer
+   * waits for its next fetch.
    *
-   * @param watch to wait with where it cannot rest
+   * @param watch used to wait if the partition cannot be parked
    */
   record Settled(
       FetchTarget target,
@@ -87,7 +88,9 @@ final class FetchingReplica {
       LogView view,
       FetchWait.Watch watch) {
 
-    /** Whether it knows all that would be told of it. */
+    /**
+     * Returns whether the follower already knows the current high watermark and log start offset.
+     */
     boolean isTold() {
       return target.isTold(view.highWatermark(), view.logStartOffset());
     }
@@ -105,14 +108,17 @@ final class FetchingReplica {
     }
   }
 
-  /** Whether it may do without a partition until there is news of it. */
+  /**
+   * Returns whether the follower is in the ISR and caught up, so that its fetches can skip the
+   * partition until it changes.
+   */
   boolean isSettled(PartitionRole role, LogView view, Fetch.Request.Partition wanted) {
     return wanted.fetchOffset() == view.logEndOffset()
         && view.highWatermark() == view.logEndOffset()
         && role.isr().contains(brokerId);
   }
 
-  /** Have the partitions wake it, with one task for each lane. */
+  /** Registers the follower to be woken when the partitions change, with one task per lane. */
   void rest(List<Settled> settled) {
     Map<Lane, List<Settled>> byLane = new LinkedHashMap<>();
     for (Settled one : settled) {
@@ -131,13 +137,13 @@ final class FetchingReplica {
 
   private static void run(PartitionProxy one, Runnable onItsLane) {
     if (one.isQuick()) {
-      one.lane().executeHere(onItsLane); // producers wait for it
+      one.lane().executeHere(onItsLane); // producers with acks=all are waiting for this
     } else {
       one.lane().execute(onItsLane);
     }
   }
 
-  /** Its fetch is of this log: it has not diverged. */
+  /** Records the follower's fetch offset for a partition whose log has not diverged. */
   void has(PartitionProxy partition, int leaderEpoch, Fetch.Request.Partition wanted) {
     if (!reported) {
       unreported
@@ -154,7 +160,7 @@ final class FetchingReplica {
     }
   }
 
-  /** Tell the partitions, with one task for each lane. */
+  /** Reports the recorded progress to the partitions, with one task per lane. */
   void report() {
     reported = true;
     unreported.forEach(

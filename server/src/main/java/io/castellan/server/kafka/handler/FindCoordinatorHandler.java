@@ -23,13 +23,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Tells which broker coordinates a group, a transactional id, or what a share group has done with a
- * partition: the leader of the partition of {@code __consumer_offsets}, {@code __transaction_state}
- * or {@code __share_group_state} that it hashes to. The topic is created when it is missing; the
- * client is told to ask again.
+ * Handles FindCoordinator: returns the coordinator of a group, transactional ID or share partition,
+ * which is the leader of the {@code __consumer_offsets}, {@code __transaction_state} or {@code
+ * __share_group_state} partition that the key hashes to. If that topic is missing, it is created
+ * and the client gets a retriable error.
  *
- * <p>Versions 0 to 6. 1: kinds of keys. 4: several keys, each with its own outcome. 6: share
- * groups, for brokers.
+ * <p>Versions 0 to 6. Version 1 adds key types, version 4 multiple keys with one result each, and
+ * version 6 share keys, which only brokers use.
  */
 public final class FindCoordinatorHandler
     implements Handler<FindCoordinator.Request, FindCoordinator.Response> {
@@ -43,8 +43,9 @@ public final class FindCoordinatorHandler
   private final AutoCreation autoCreation;
 
   /**
-   * @param image the cluster as it is known now
-   * @param autoCreation creates {@code __consumer_offsets}
+   * Creates the handler.
+   *
+   * @param autoCreation creates the internal topics
    */
   public FindCoordinatorHandler(Supplier<ClusterImage> image, AutoCreation autoCreation) {
     this.image = image;
@@ -82,7 +83,7 @@ public final class FindCoordinatorHandler
       return;
     }
     Coordinator found = find(request.key(), request.keyType(), context, missingTopics);
-    // Stock puts the name of the outcome into the message, even NONE.
+    // Apache Kafka uses the error's name as the message, even for NONE.
     answer.send(
         new FindCoordinator.Response(
             0,

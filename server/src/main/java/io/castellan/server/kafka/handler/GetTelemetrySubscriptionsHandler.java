@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * GetTelemetrySubscriptions: tells a client which of its metrics are wanted here, and gives it an
- * id if it has none (KIP-714). Version 0.
+ * Handles GetTelemetrySubscriptions: tells a client which metrics to push, and assigns it a client
+ * instance ID if it has none (KIP-714). Version 0.
  */
 public final class GetTelemetrySubscriptionsHandler
     implements Handler<GetTelemetrySubscriptions.Request, GetTelemetrySubscriptions.Response> {
-  /** What clients may pack their metrics with, the best first. */
+  /** The compression types accepted for pushed metrics, in order of preference. */
   private static final List<Byte> CODECS =
       Stream.of(Compression.ZSTD, Compression.LZ4, Compression.GZIP, Compression.SNAPPY)
           .map(codec -> (byte) codec.id())
@@ -27,7 +27,6 @@ public final class GetTelemetrySubscriptionsHandler
 
   private final Telemetry telemetry;
 
-  /** Knows the subscriptions. */
   public GetTelemetrySubscriptionsHandler(Telemetry telemetry) {
     this.telemetry = telemetry;
   }
@@ -69,7 +68,7 @@ public final class GetTelemetrySubscriptionsHandler
             told ? List.copyOf(task.metrics()) : List.of()));
   }
 
-  /** What subscriptions choose clients by. */
+  /** Returns the client attributes that subscriptions match on. */
   static Map<String, String> traits(RequestContext context, Uuid id) {
     return Map.of(
         "client_instance_id",

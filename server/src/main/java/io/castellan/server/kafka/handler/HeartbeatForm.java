@@ -4,9 +4,11 @@ import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a ConsumerGroupHeartbeat must say at all, whatever the group. */
+/**
+ * Validates the fields of a ConsumerGroupHeartbeat request that do not depend on the group's state.
+ */
 final class HeartbeatForm {
-  /** From this version on members bring their ids. */
+  /** From this version on, members generate their own IDs. */
   private static final int IDS_SINCE = 1;
 
   private static final int JOINS = 0;
@@ -14,7 +16,7 @@ final class HeartbeatForm {
 
   private HeartbeatForm() {}
 
-  /** What is wrong, in words; null when nothing is. */
+  /** Returns the error message for an invalid request, or null if it is valid. */
   static @Nullable String complain(ConsumerGroupHeartbeat.Request request, int version) {
     if (request.groupId().isBlank()) {
       return "GroupId can't be empty.";
@@ -41,7 +43,7 @@ final class HeartbeatForm {
             MemberText.ofNames(request.subscribedTopicNames())
                 + (regex == null ? 0 : regex.length()));
     if (tooMuch != null) {
-      return tooMuch + " A regular expression may be shorter.";
+      return tooMuch + " Consider subscribing with a regular expression.";
     }
     return request.memberEpoch() == JOINS ? complainOfJoin(request) : null;
   }

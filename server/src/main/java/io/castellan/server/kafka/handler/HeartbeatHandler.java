@@ -10,11 +10,13 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.group.GroupShard;
 import io.castellan.server.kafka.shard.KeyedShards;
 
-/** Heartbeat: a member of a classic group is alive, and learns of rebalances. Versions 0 to 4. */
+/**
+ * Handles Heartbeat: keeps a classic group member's session alive and notifies it of rebalances.
+ * Versions 0 to 4.
+ */
 public final class HeartbeatHandler implements Handler<Heartbeat.Request, Heartbeat.Response> {
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public HeartbeatHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }
@@ -58,7 +60,8 @@ public final class HeartbeatHandler implements Handler<Heartbeat.Request, Heartb
   }
 
   /**
-   * A member of a group that is being loaded is alive; it need not look for another coordinator.
+   * Treats a heartbeat as successful while the group is loading, so that the member does not look
+   * for another coordinator.
    */
   private static ErrorCode answerWhile(ErrorCode refusal) {
     return refusal == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : refusal;

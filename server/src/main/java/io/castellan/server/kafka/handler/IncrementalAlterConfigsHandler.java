@@ -21,10 +21,10 @@ import java.util.Set;
 import java.util.function.IntSupplier;
 
 /**
- * Changes single settings of topics, brokers and their loggers, groups and clients' metrics: sets
- * or deletes them, or adds elements to a list and removes them (KIP-339).
+ * Handles IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual configs
+ * of topics, brokers, broker loggers, groups and client metrics subscriptions (KIP-339).
  *
- * <p>Versions 0 and 1, which answer alike. See {@link ConfigAlteration} for brokers.
+ * <p>Versions 0 and 1 behave the same. See {@link ConfigAlteration} for broker configs.
  */
 public final class IncrementalAlterConfigsHandler
     implements Handler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
@@ -32,9 +32,11 @@ public final class IncrementalAlterConfigsHandler
   private final IntSupplier brokerId;
 
   /**
-   * @param member writes settings
-   * @param config what topics inherit
-   * @param trial of other listeners
+   * Creates the handler.
+   *
+   * @param member writes the configs
+   * @param config provides the defaults that topics inherit
+   * @param trial validates listener changes
    */
   public IncrementalAlterConfigsHandler(
       ClusterMember member, BrokerConfig config, ListenerTrial trial) {
@@ -123,9 +125,9 @@ public final class IncrementalAlterConfigsHandler
           case ConfigResources.CLIENT_METRICS -> ConfigTable.clientMetrics();
           default -> ConfigTable.topic();
         };
-    Set<String> named = new HashSet<>();
+    Set<String> seenKeys = new HashSet<>();
     for (IncrementalAlterConfigs.Request.AlterableConfig config : resource.configs()) {
-      if (!named.add(config.name())) {
+      if (!seenKeys.add(config.name())) {
         throw new RefusedException(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
       }
       TopicSettings.Operation operation =

@@ -17,13 +17,13 @@ import io.castellan.server.kafka.txn.TxnShard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a producer its id and epoch (KIP-98): an idempotent one the next id and epoch 0, a
- * transactional one what its coordinator decides, which fences whoever used the transactional id
- * before.
+ * Handles InitProducerId (KIP-98). An idempotent producer gets the next producer ID with epoch 0. A
+ * transactional producer gets its ID and epoch from the coordinator, which fences earlier producers
+ * with the same transactional ID.
  *
- * <p>Versions 0 to 5. 3: a producer may go on with what it has (KIP-360). 4: {@code
- * PRODUCER_FENCED}. When no block of ids can be had from ZooKeeper now, {@code
- * COORDINATOR_LOAD_IN_PROGRESS} makes clients try again.
+ * <p>Versions 0 to 5. Version 3 lets a producer bump the epoch of its existing ID (KIP-360).
+ * Version 4 adds {@code PRODUCER_FENCED}. If no producer ID block is available, {@code
+ * COORDINATOR_LOAD_IN_PROGRESS} makes the client retry.
  */
 public final class InitProducerIdHandler
     implements Handler<InitProducerId.Request, InitProducerId.Response> {
@@ -34,9 +34,11 @@ public final class InitProducerIdHandler
   private final int maxTimeoutMs;
 
   /**
-   * @param ids where ids come from
-   * @param transactions the shards of this broker
-   * @param maxTimeoutMs {@code transaction.max.timeout.ms}
+   * Creates the handler.
+   *
+   * @param ids allocates producer IDs
+   * @param transactions this broker's transaction coordinator shards
+   * @param maxTimeoutMs the value of {@code transaction.max.timeout.ms}
    */
   public InitProducerIdHandler(
       ProducerIds ids, KeyedShards<TxnShard> transactions, int maxTimeoutMs) {
@@ -103,7 +105,7 @@ public final class InitProducerIdHandler
           ? ErrorCode.NONE
           : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
-    // Who may write to some topic may do so without duplicates (KIP-679).
+    // WRITE on any topic also permits idempotent writes (KIP-679).
     boolean allowed =
         context.authorizer().allowsAny(context.connection(), Operation.WRITE, ResourceType.TOPIC)
             || context.mayInCluster(Operation.IDEMPOTENT_WRITE);

@@ -12,10 +12,10 @@ import io.castellan.server.kafka.share.state.ShareStateShard;
 import java.util.function.Consumer;
 
 /**
- * InitializeShareGroupState: a share group begins with partitions, or is set to other offsets
- * (KIP-932). See {@link ShareStateShard#initialize}.
+ * Handles InitializeShareGroupState: initializes a share group's state for some partitions, or
+ * resets their start offsets (KIP-932). See {@link ShareStateShard#initialize}.
  *
- * <p>Version 0. Between brokers.
+ * <p>Version 0. Sent only by brokers.
  */
 public final class InitializeShareGroupStateHandler
     implements Handler<InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
@@ -31,7 +31,6 @@ public final class InitializeShareGroupStateHandler
 
   private final KeyedShards<ShareStateShard> shards;
 
-  /** Answers from the shards of this broker. */
   public InitializeShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
   }

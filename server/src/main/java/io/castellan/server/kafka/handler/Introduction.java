@@ -8,17 +8,17 @@ import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * When another broker's controller has told this one enough to answer clients: what there is, and
- * which part of it is here. Any thread.
+ * Detects when a controller on another broker has sent this broker enough state to serve clients:
+ * the cluster metadata and the roles of its replicas. Thread-safe.
  *
- * <p>A controller may begin with the live brokers alone, and has replicas take their roles some at
- * a time, before or after it tells of topics. Who answered clients in between would tell them that
- * there are none, and some then give up what they have queued.
+ * <p>A controller may first send only the live brokers, and assigns roles in batches, before or
+ * after the topic metadata. Serving clients in between would report topics as unknown, and some
+ * clients then drop their queued records.
  */
 final class Introduction {
   /**
-   * How long to wait for topics that ZooKeeper has and no controller tells of: none of their
-   * replicas may live.
+   * Maximum wait for topics that exist in ZooKeeper but that the controller does not report, which
+   * can happen when all their replicas are down.
    */
   private static final int LIMIT_MS = 5000;
 
@@ -28,7 +28,9 @@ final class Introduction {
   private volatile boolean hasNews;
 
   /**
-   * @param partitions that are served now
+   * Creates a tracker.
+   *
+   * @param partitions the partitions that this broker currently hosts
    */
   Introduction(ClusterMember member, PartitionTable partitions) {
     this.member = member;
@@ -39,7 +41,7 @@ final class Introduction {
     return done;
   }
 
-  /** The image shows what a controller has told. */
+  /** Called after an UpdateMetadata request has been applied to the image. */
   void onNews() {
     if (!hasNews) {
       hasNews = true;
@@ -48,7 +50,7 @@ final class Introduction {
     look();
   }
 
-  /** The partitions of a request have their roles. */
+  /** Called after a LeaderAndIsr request has been applied. */
   void onRoles() {
     look();
   }

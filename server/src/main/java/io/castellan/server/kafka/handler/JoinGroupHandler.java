@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * JoinGroup: a member of a classic group joins or rejoins; answered when the rebalance's join phase
- * ends.
+ * Handles JoinGroup: a member joins or rejoins a classic group. The response is sent when the join
+ * phase of the rebalance ends.
  *
- * <p>Versions 0 to 9. Before 1 the rebalance timeout is the session timeout; from 4 on a new member
- * is given its id first (KIP-394); from 5 on static members (KIP-345); from 9 on a returning static
- * leader may keep the assignment (KIP-814).
+ * <p>Versions 0 to 9. In version 0 the session timeout is also the rebalance timeout. From version
+ * 4 a new member must first obtain a member ID (KIP-394). Version 5 adds static membership
+ * (KIP-345). From version 9 a rejoining static leader may skip the assignment (KIP-814).
  */
 public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGroup.Response> {
   private static final int REBALANCE_TIMEOUT_SINCE = 1;
@@ -31,12 +31,14 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
   private static final int NULLABLE_PROTOCOL_SINCE = 7;
   private static final int SKIP_ASSIGNMENT_SINCE = 9;
 
-  /** A member keeps its protocols for as long as it lives. Clients offer a handful. */
+  /**
+   * Limits memory use, because a member's protocols are kept for its lifetime. Real clients send
+   * only a few.
+   */
   private static final int MAX_PROTOCOLS = 256;
 
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public JoinGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }
@@ -76,7 +78,9 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
     JoinRequest join = decode(context, request);
     ShardRuntime.Task<GroupShard> task =
         (shard, nowMs, out) -> {
-          context.releaseFrame(); // it counts while it is queued, but a join may wait for minutes
+          // the frame counts against the memory limit while queued, but not during a join that may
+          // wait for minutes
+          context.releaseFrame();
           shard
               .classic()
               .join(
@@ -89,9 +93,11 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
     Consumer<ErrorCode> refused =
         error -> answer.send(encode(JoinResult.refused(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
-      groups.submitBrief(request.groupId(), task, refused); // most joins only wait for the others
+      // most joins only wait for the other members
+      groups.submitBrief(request.groupId(), task, refused);
     } else {
-      groups.submit(request.groupId(), task, refused); // may write down the whole group
+      // a static member's join may write the whole group's metadata
+      groups.submit(request.groupId(), task, refused);
     }
   }
 
@@ -122,7 +128,8 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
       protocolName = "";
     }
     List<JoinGroup.Response.Member> members = new ArrayList<>(result.members().size());
-    for (JoinResult.JoinedMember member : result.members()) { // nobody but the leader is told any
+    for (JoinResult.JoinedMember member : result.members()) {
+      // empty except for the group leader
       members.add(
           new JoinGroup.Response.Member(member.memberId(), member.instanceId(), member.metadata()));
     }

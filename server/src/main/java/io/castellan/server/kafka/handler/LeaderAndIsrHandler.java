@@ -16,22 +16,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A controller decides which partitions this broker leads and which it follows.
+ * Handles LeaderAndIsr: the controller tells this broker which partitions it leads and which it
+ * follows.
  *
- * <p>Versions 0 to 7. 2: the broker's epoch (KIP-380), partitions by topic. 3: replicas that a
- * reassignment adds and removes. 5: topic ids. 6: whether the leader recovers from an unclean
- * election. A decision that is not newer than the one known is answered with {@code
- * STALE_CONTROLLER_EPOCH} for its partition, and changes nothing.
+ * <p>Versions 0 to 7. Version 2 adds the broker epoch (KIP-380) and groups partitions by topic.
+ * Version 3 adds the adding and removing replicas of a reassignment, version 5 topic IDs, and
+ * version 6 the leader recovery state. A partition state that is not newer than the current one is
+ * ignored and gets {@code STALE_CONTROLLER_EPOCH}.
  */
 public final class LeaderAndIsrHandler
     implements Handler<LeaderAndIsr.Request, LeaderAndIsr.Response> {
-  /** The first version that tells new partitions from old ones; before, their epochs do. */
+  /**
+   * The first version with the {@code isNew} flag. In version 0, leader epoch 0 marks a new
+   * partition.
+   */
   private static final int FIRST_WITH_NEWNESS = 1;
 
-  /** The first version whose answer names topics by id. */
+  /** The first version whose response identifies topics by ID. */
   private static final int FIRST_WITH_TOPIC_IDS = 5;
 
-  /** One partition with what became of it. */
+  /** A partition and the pending result of applying its state. */
   private record Outcome(TopicPartition partition, Uuid topicId, CompletionStage<ErrorCode> error) {
     LeaderAndIsr.Response.PartitionError toAnswer() {
       return new LeaderAndIsr.Response.PartitionError(
@@ -43,9 +47,6 @@ public final class LeaderAndIsrHandler
 
   private final ControllerOrders orders;
 
-  /**
-   * @param orders carries out what is decided
-   */
   public LeaderAndIsrHandler(ControllerOrders orders) {
     this.orders = orders;
   }
@@ -77,7 +78,8 @@ public final class LeaderAndIsrHandler
     orders.learnSettings(
         topics.stream().map(LeaderAndIsr.Request.TopicState::topicName).toList(),
         () -> {
-          // Another controller may have spoken meanwhile, and stopped what this one would start.
+          // Check again: a newer controller may have stopped these replicas while the configs were
+          // loading.
           ErrorCode late = orders.judge(request.controllerEpoch(), request.brokerEpoch());
           if (late == ErrorCode.NONE) {
             decide(topics, context.version(), answer);
@@ -87,7 +89,9 @@ public final class LeaderAndIsrHandler
         });
   }
 
-  /** Before version 2 each partition names its topic. */
+  /**
+   * Returns the partition states grouped by topic; before version 2 the request has a flat list.
+   */
   private static List<LeaderAndIsr.Request.TopicState> topics(LeaderAndIsr.Request request) {
     if (request.ungroupedPartitionStates().isEmpty()) {
       return request.topicStates();

@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers, for one answer, who leads the partitions that are not led here, and where those brokers
- * are reached, so that clients need not ask for metadata first (KIP-951).
+ * Collects, for one response, the current leaders of partitions that this broker does not lead, and
+ * their endpoints, so that clients need no Metadata request to find them (KIP-951).
  */
 final class LeaderHints {
 
-  /** Makes an answer's own record of a broker's address. */
+  /** Creates the API-specific record for a broker endpoint. */
   interface EndpointOf<T> {
     T of(int id, String host, int port, @Nullable String rack);
   }
@@ -23,8 +23,10 @@ final class LeaderHints {
   private final Map<Integer, ClusterLookup.Leader> leaders = new TreeMap<>();
 
   /**
-   * @param listenerName the one through which the client came
-   * @param wanted whether the answer's version has room for hints
+   * Creates a collector.
+   *
+   * @param listenerName the listener that the client is connected to
+   * @param wanted whether the response version supports leader hints
    */
   LeaderHints(PartitionLookup partitions, String listenerName, boolean wanted) {
     this.partitions = partitions;
@@ -32,7 +34,9 @@ final class LeaderHints {
     this.wanted = wanted;
   }
 
-  /** Who leads a partition; null when that is not known, or the version has no room for it. */
+  /**
+   * Returns a partition's leader, or null if it is unknown or the version does not support hints.
+   */
   ClusterLookup.@Nullable Leader leader(String topic, int partition) {
     ClusterLookup.Leader leader = wanted ? partitions.leader(topic, partition, listenerName) : null;
     if (leader != null) {
@@ -41,7 +45,7 @@ final class LeaderHints {
     return leader;
   }
 
-  /** The brokers that were named, each once. */
+  /** Returns the endpoint of each leader that was looked up, once per broker. */
   <T> List<T> endpoints(EndpointOf<T> maker) {
     if (leaders.isEmpty()) {
       return List.of();

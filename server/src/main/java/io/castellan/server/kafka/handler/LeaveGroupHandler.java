@@ -13,17 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * LeaveGroup: a member leaves, or an admin removes some.
+ * Handles LeaveGroup: a member leaves a classic group, or an admin client removes members.
  *
- * <p>Versions 0 to 5. Before 3 one member, whose error is the answer's; from 3 on a list with an
- * error each.
+ * <p>Versions 0 to 5. Before version 3 the request has one member, whose error is the top-level
+ * error. From version 3 it has a list of members with one error each.
  */
 public final class LeaveGroupHandler implements Handler<LeaveGroup.Request, LeaveGroup.Response> {
   private static final int LIST_SINCE = 3;
 
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public LeaveGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * ListConfigResources: what there is that has settings. Version 0 tells subscriptions of clients'
- * metrics (KIP-1000), version 1 any kind (KIP-1142).
+ * Handles ListConfigResources: lists the resources that have configs. Version 0 lists client
+ * metrics subscriptions (KIP-1000), and version 1 any resource type (KIP-1142).
  */
 public final class ListConfigResourcesHandler
     implements Handler<ListConfigResources.Request, ListConfigResources.Response> {
@@ -33,7 +33,6 @@ public final class ListConfigResourcesHandler
 
   private final Supplier<ClusterImage> image;
 
-  /** Answers from what this broker knows of the cluster. */
   public ListConfigResourcesHandler(Supplier<ClusterImage> image) {
     this.image = image;
   }

@@ -15,15 +15,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * ListGroups: the groups that this broker coordinates.
+ * Handles ListGroups: lists the groups that this broker coordinates.
  *
- * <p>Versions 0 to 5; from 4 on the answer may be limited to states, from 5 on to types (KIP-518,
- * KIP-848).
+ * <p>Versions 0 to 5. Version 4 adds a state filter (KIP-518), and version 5 a type filter
+ * (KIP-848).
  */
 public final class ListGroupsHandler implements Handler<ListGroups.Request, ListGroups.Response> {
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public ListGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }
@@ -46,7 +45,8 @@ public final class ListGroupsHandler implements Handler<ListGroups.Request, List
   @Override
   public void handle(
       RequestContext context, ListGroups.Request request, Answer<ListGroups.Response> answer) {
-    // One shard after another adds to it, each on its own lane: never two at once.
+    // The shards add to the list one after another, each on its own lane, so there is no concurrent
+    // access.
     boolean all = context.sees(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
     Set<String> states = ignoringCase(request.statesFilter());
     Set<String> types = ignoringCase(request.typesFilter());

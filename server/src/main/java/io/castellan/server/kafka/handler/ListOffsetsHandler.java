@@ -24,13 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds offsets by time, or at the ends of a partition.
+ * Handles ListOffsets: finds offsets by timestamp or at the ends of a partition.
  *
- * <p>Versions 0 to 11. A time is answered with the first record at or after it; negative values ask
- * for the end (-1: the high watermark, for read_committed the last stable offset), the start (-2),
- * the record with the largest timestamp (-3, version 7), the first record on local disk (-4,
- * version 8) or in remote storage (-5, version 9; -6, version 11): there is none of the latter, so
- * the answer is "no offset". Version 0 answers a list of segments' first offsets instead.
+ * <p>Versions 0 to 11. A timestamp yields the first record at or after it. Negative values select
+ * the latest offset (-1: the high watermark, or the last stable offset for read_committed), the
+ * earliest offset (-2), the record with the largest timestamp (-3, version 7), the earliest local
+ * offset (-4, version 8), or a tiered storage offset (-5, version 9; -6, version 11). Castellan has
+ * no tiered storage, so the last two return no offset. Version 0 returns a list of segment base
+ * offsets instead.
  */
 public final class ListOffsetsHandler
     implements Handler<ListOffsets.Request, ListOffsets.Response> {
@@ -45,7 +46,7 @@ public final class ListOffsetsHandler
 
   private static final int CONSUMER = -1;
 
-  /** The replica id of tools that compare replicas: followers answer them too. */
+  /** The replica ID of tools that compare replicas. Followers serve these requests too. */
   private static final int DEBUGGING = -2;
 
   private final PartitionLookup partitions;
@@ -53,9 +54,11 @@ public final class ListOffsetsHandler
   private final Clock clock;
 
   /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   * @param reads runs what may wait for disks
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param reads runs blocking disk reads
    */
   public ListOffsetsHandler(
       PartitionTable table, ClusterLookup cluster, Executor reads, Clock clock) {
@@ -89,7 +92,10 @@ public final class ListOffsetsHandler
     }
   }
 
-  /** The ends of a log are known; anything else is searched for, or asks for a file's time. */
+  /**
+   * Returns whether the request reads files. The earliest and latest offsets are in memory, but
+   * timestamp searches and version 0 need the disk.
+   */
   private static boolean looksIntoFiles(RequestContext context, ListOffsets.Request request) {
     return context.version() == 0
         || request.topics().stream()
@@ -187,7 +193,11 @@ public final class ListOffsetsHandler
           offset.offset(),
           context.version() < 4 ? -1 : offset.leaderEpoch());
     } catch (StorageException e) {
-      log.error("offset lookup failed partition={}-{}", topic, wanted.partitionIndex(), e);
+      log.error(
+          "Failed to read the log for a ListOffsets request partition={}-{}",
+          topic,
+          wanted.partitionIndex(),
+          e);
       found.partition().onUnreadable();
       return failed(wanted, ErrorCode.KAFKA_STORAGE_ERROR);
     }

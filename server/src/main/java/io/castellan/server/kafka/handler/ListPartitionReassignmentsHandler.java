@@ -20,14 +20,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tells which partitions are being moved (KIP-455). Version 0. */
+/** Handles ListPartitionReassignments: lists the reassignments in progress (KIP-455). Version 0. */
 public final class ListPartitionReassignmentsHandler
     implements Handler<ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
   private final ClusterMember member;
 
-  /**
-   * @param member the controller, if it is
-   */
   public ListPartitionReassignmentsHandler(ClusterMember member) {
     this.member = member;
   }
@@ -94,7 +91,7 @@ public final class ListPartitionReassignmentsHandler
         .toList();
   }
 
-  /** Null for all partitions. */
+  /** Returns the requested partitions, or null for all. */
   private static @Nullable Set<TopicPartition> asked(ListPartitionReassignments.Request request) {
     List<ListPartitionReassignments.Request.Topics> topics = request.topics();
     if (topics == null) {

@@ -22,17 +22,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The transactional ids that this broker coordinates (KIP-664).
+ * Handles ListTransactions: lists the transactional IDs that this broker coordinates (KIP-664).
  *
- * <p>Versions 0 to 2. The answer may be limited to states and producers, from 1 on also to
- * transactions that run for longer than some time (KIP-994), from 2 on to ids that match a regular
- * expression (KIP-1152).
+ * <p>Versions 0 to 2. The result can be filtered by state and producer ID, from version 1 by
+ * duration (KIP-994), and from version 2 by a regular expression on the transactional ID
+ * (KIP-1152).
  */
 public final class ListTransactionsHandler
     implements Handler<ListTransactions.Request, ListTransactions.Response> {
   private final KeyedShards<TxnShard> transactions;
 
-  /** Answers from the shards of this broker. */
   public ListTransactionsHandler(KeyedShards<TxnShard> transactions) {
     this.transactions = transactions;
   }
@@ -66,7 +65,8 @@ public final class ListTransactionsHandler
       return;
     }
     Predicate<Transaction> filter = filter(request);
-    // One shard after another adds to it, each on its own lane: never two at once.
+    // The shards add to the list one after another, each on its own lane, so there is no concurrent
+    // access.
     List<TransactionState> listed = new ArrayList<>();
     transactions.forEach(
         (shard, nowMs, out) -> {
@@ -87,7 +87,8 @@ public final class ListTransactionsHandler
           } else if (pattern == null) {
             answer.send(found(unknown, listed));
           } else {
-            // Groups and transactions would wait for an expression that takes long.
+            // Match on a background thread, because a slow expression would block the coordinator
+            // lanes.
             new PatternSearch<>(SlowTasks.executor(), pattern, TransactionState::transactionalId)
                 .search(
                     listed,

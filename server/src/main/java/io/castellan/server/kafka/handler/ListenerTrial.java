@@ -3,13 +3,13 @@ package io.castellan.server.kafka.handler;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ListenerSettings;
 
-/** Tries whether this broker could have other listeners, before anybody is told that it will. */
+/** Checks that this broker can apply a new listener config before the change is accepted. */
 @FunctionalInterface
 public interface ListenerTrial {
   /**
-   * Open key stores and ports, and let go of them. May wait for files and name servers.
+   * Opens and closes the key stores and ports of the config. May block on file I/O and DNS.
    *
-   * @throws ConfigException in one line that says what cannot be had
+   * @throws ConfigException if one cannot be opened; the message says which
    */
   void check(ListenerSettings then);
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The cluster as those see it who come through one listener: brokers without it are out of reach.
+ * The cluster as seen by clients of one listener: brokers without that listener count as offline.
  */
 record ListenerView(ClusterImage now, String listener) {
   boolean isReachable(int brokerId) {
@@ -15,7 +15,10 @@ record ListenerView(ClusterImage now, String listener) {
     return broker != null && broker.endpoint(listener) != null;
   }
 
-  /** Replicas that are down. In general all are live, and nothing is allocated. */
+  /**
+   * Returns a partition's offline replicas. Allocates nothing in the common case that all are
+   * online.
+   */
   List<Integer> offline(PartitionImage partition) {
     List<Integer> replicas = partition.replicas();
     List<Integer> offline = List.of();

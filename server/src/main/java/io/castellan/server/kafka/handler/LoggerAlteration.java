@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets how much the loggers of this broker write, until it starts again (KIP-412). All changes of a
- * request are looked at before the first is made.
+ * Changes this broker's log levels until the next restart (KIP-412). All changes in a request are
+ * validated before any is applied.
  */
 final class LoggerAlteration {
   private static final Logger log = LoggerFactory.getLogger(LoggerAlteration.class);
@@ -29,7 +29,7 @@ final class LoggerAlteration {
     if (!validateOnly) {
       for (AlterableConfig change : resource.configs()) {
         LogLevels.set(change.name(), change.configOperation() == 0 ? change.value() : null);
-        log.warn("log level set logger={} level={}", change.name(), change.value());
+        log.warn("Changed log level logger={} level={}", change.name(), change.value());
       }
     }
   }

@@ -8,16 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much a member says that becomes one record of the group. Together with it stands what others
- * said in the same moment, who must not be refused for one that is too large for the log.
+ * Limits the size of the member data that is stored in one group record. The record is batched with
+ * those of other members, whose requests must not fail because one record is too large for the log.
  */
 final class MemberText {
-  /** Three bytes each at most, and well below {@code max.message.bytes}, 1 MiB by default. */
+  /**
+   * At up to three bytes per character, this stays below the default {@code max.message.bytes} of 1
+   * MiB.
+   */
   static final int MAX_CHARS = 256 * 1024;
 
   private MemberText() {}
 
-  /** Of a list of names. */
+  /** Returns the size of a list of names, in characters. */
   static long ofNames(@Nullable List<String> names) {
     long chars = 0;
     for (String name : names == null ? List.<String>of() : names) {
@@ -26,7 +29,7 @@ final class MemberText {
     return chars;
   }
 
-  /** Of pairs, such as a topic's configuration. */
+  /** Returns the size of key-value pairs, such as a topic config, in characters. */
   static long ofPairs(@Nullable List<KeyValue> pairs) {
     long chars = 0;
     for (KeyValue pair : pairs == null ? List.<KeyValue>of() : pairs) {
@@ -35,7 +38,7 @@ final class MemberText {
     return chars;
   }
 
-  /** Of what a streams application runs. */
+  /** Returns the size of a Kafka Streams topology, in characters. */
   static long ofTopology(List<Subtopology> parts) {
     long chars = 0;
     for (Subtopology part : parts) {
@@ -60,10 +63,10 @@ final class MemberText {
     return chars;
   }
 
-  /** What is wrong, in words; null when it is not too much. */
+  /** Returns the error message if the size exceeds the limit, otherwise null. */
   static @Nullable String complain(String what, long chars) {
     return chars <= MAX_CHARS
         ? null
-        : what + ": " + chars + " characters (expected: <= " + MAX_CHARS + ").";
+        : what + " has " + chars + " characters, which exceeds the limit of " + MAX_CHARS + ".";
   }
 }

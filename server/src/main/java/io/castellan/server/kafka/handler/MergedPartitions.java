@@ -8,15 +8,15 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
-/** For the APIs in which Apache Kafka takes only the last entry of a repeated partition. */
+/** Removes duplicate partitions from requests for which Apache Kafka uses only the last entry. */
 final class MergedPartitions {
   private MergedPartitions() {}
 
   /**
-   * Each topic once, with the last entry of each of its partitions.
+   * Returns each topic once, with the last entry of each of its partitions.
    *
-   * @param <T> a topic of the request
-   * @param <P> one of its partitions
+   * @param <T> the request's topic type
+   * @param <P> the request's partition type
    */
   static <T, P> List<T> lastWins(
       List<T> topics,

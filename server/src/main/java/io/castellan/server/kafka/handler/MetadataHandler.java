@@ -24,13 +24,15 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Tells clients the brokers, the controller and the topics, and creates topics on demand. A whole
- * answer is made from one image; what it says of topics is kept for the next one.
+ * Handles Metadata: returns the brokers, the controller and the topics, and auto-creates topics.
+ * Each response is built from a single cluster image, and its encoded topics are cached for later
+ * responses.
  *
- * <p>Versions 0 to 13. 0: no topics means all of them, and replicas without an address on the
- * listener are left out with {@code REPLICA_NOT_AVAILABLE}. 1 on: null means all, empty means none.
- * 4 on: the client says whether topics may be created. 6 on: a leader that does not listen there is
- * {@code LISTENER_NOT_FOUND}, before {@code LEADER_NOT_AVAILABLE}. 12 on: topics by id.
+ * <p>Versions 0 to 13. In version 0 an empty topic list means all topics, and replicas without an
+ * endpoint on the listener are omitted with {@code REPLICA_NOT_AVAILABLE}. From version 1, null
+ * means all topics and an empty list none. From version 4 the client controls auto-creation. From
+ * version 6 a leader without the listener gets {@code LISTENER_NOT_FOUND} instead of {@code
+ * LEADER_NOT_AVAILABLE}. Version 12 supports topic IDs.
  */
 public final class MetadataHandler implements Handler<Metadata.Request, Metadata.Response> {
   private static final int FIRST_WITH_NULL_FOR_ALL = 1;
@@ -42,8 +44,9 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
   private final WrittenTopics written = new WrittenTopics();
 
   /**
-   * @param image the cluster as it is known now
-   * @param autoCreate {@code auto.create.topics.enable}
+   * Creates the handler.
+   *
+   * @param autoCreate the value of {@code auto.create.topics.enable}
    */
   public MetadataHandler(
       Supplier<ClusterImage> image, AutoCreation autoCreation, boolean autoCreate) {
@@ -95,7 +98,7 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
     return brokers;
   }
 
-  /** One request's topics. */
+  /** Resolves the topics of one request. */
   private final class Round {
     private final ClusterImage now;
     private final int version;
@@ -150,14 +153,15 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
         if (known == null) {
           return unnamed(asked.topicId(), ErrorCode.UNKNOWN_TOPIC_ID);
         }
-        // As in stock, ids are no secrets, but who may not see a topic must not learn its name.
+        // As in Apache Kafka, topic IDs are not secret, but an unauthorized client must not learn
+        // the name.
         return context.mayWithTopic(Operation.DESCRIBE, known.name())
             ? found(known)
             : unnamed(asked.topicId(), ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       }
       String name = asked.name();
       if (name == null || !asked.topicId().isZero()) {
-        // Versions 10 and 11 carry ids that stock never served.
+        // Versions 10 and 11 have a topic ID field that Apache Kafka never supported.
         return new Topic(
             ErrorCode.INVALID_REQUEST.code(),
             "",
@@ -194,7 +198,10 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
       return without(name, error);
     }
 
-    /** Topics beyond the limit are created when the client retries. */
+    /**
+     * Auto-creates a topic. Topics beyond the per-request limit are created when the client
+     * retries.
+     */
     private ErrorCode create(String name) {
       return TopicNames.objection(name) == null && creations++ >= autoCreation.maxAtOnce()
           ? ErrorCode.LEADER_NOT_AVAILABLE
@@ -211,7 +218,10 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
           AuthorizedOperations.NOT_ASKED);
     }
 
-    /** The image itself where all clients are told the same of it. */
+    /**
+     * Returns the topic's response entry, or the {@link TopicImage} itself if the entry is the same
+     * for all clients and can be cached.
+     */
     private Record found(TopicImage topic) {
       return request.includeTopicAuthorizedOperations()
           ? view.topic(topic, AuthorizedOperations.of(context, ResourceType.TOPIC, topic.name()))

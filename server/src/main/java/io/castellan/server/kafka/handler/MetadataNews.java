@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an UpdateMetadata request changes in the image of the cluster.
+ * Computes the change that an UpdateMetadata request makes to the cluster image.
  *
- * @param version of the request
+ * @param version the request version
  */
 record MetadataNews(UpdateMetadata.Request request, int version) {
-  /** In the place of a leader: the partition is gone, and its topic with the last of them. */
+  /** The leader ID that marks a deleted partition. A topic is removed with its last partition. */
   private static final int DELETED = -2;
 
   private static final long UNKNOWN_EPOCH = -1;
@@ -78,7 +78,10 @@ record MetadataNews(UpdateMetadata.Request request, int version) {
     return endpoints;
   }
 
-  /** Partitions that are not mentioned stay as they are, unless the name is another topic's now. */
+  /**
+   * Updates one topic. Partitions absent from the request are kept, unless the topic was re-created
+   * with a new ID.
+   */
   private static void put(
       ClusterDelta delta,
       Set<Integer> live,
@@ -124,14 +127,17 @@ record MetadataNews(UpdateMetadata.Request request, int version) {
               state.replicas(),
               state.isr(),
               state.zkVersion(),
-              // Of those that are down, the ones whose brokers live have failed log directories.
+              // An offline replica on a live broker is in a failed log directory.
               state.offlineReplicas().isEmpty()
                   ? List.of()
                   : state.offlineReplicas().stream().filter(live::contains).toList()));
     }
   }
 
-  /** What was known of a topic, unless that was another one of the same name. */
+  /**
+   * Returns the previous state of the topic, or null if that was a different topic with the same
+   * name.
+   */
   private static @Nullable TopicImage sameTopic(@Nullable TopicImage before, Uuid id) {
     return before == null || id.isZero() || before.id().isZero() || before.id().equals(id)
         ? before

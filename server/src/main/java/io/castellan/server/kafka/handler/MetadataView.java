@@ -12,19 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Topics as clients are told of them that come through one listener and speak one version.
+ * Builds the topic entries of Metadata responses for one listener and API version.
  *
- * @param now the cluster as it is known
- * @param listener its name
- * @param version of Metadata
+ * @param now the cluster image
+ * @param listener the listener name
+ * @param version the Metadata version
  */
 record MetadataView(ClusterImage now, String listener, int version) {
   private static final int FIRST_WITH_LISTENER_ERROR = 6;
 
   /**
-   * A topic that there is.
+   * Builds the entry of an existing topic.
    *
-   * @param operations what the client may do with it
+   * @param operations the client's authorized operations
    */
   Topic topic(TopicImage topic, int operations) {
     ListenerView reach = new ListenerView(now, listener);

@@ -5,18 +5,18 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.quota.QuotaKey;
 
-/** Holds those back who create and delete many partitions (KIP-599). */
+/** Throttles clients that create or delete many partitions (KIP-599). */
 final class MutationQuota {
   private static final QuotaKey KEY = QuotaKey.CONTROLLER_MUTATION_RATE;
 
   private MutationQuota() {}
 
   /**
-   * Counts partitions that are about to be created or deleted.
+   * Charges partitions that are about to be created or deleted to the client's quota.
    *
-   * @param firstStrict the first version whose clients know what it means to be refused; older ones
-   *     are served, and wait afterwards
-   * @throws RefusedException when the client still owes for those before
+   * @param firstStrict the first version whose clients understand a quota error; older clients are
+   *     served and then throttled
+   * @throws RefusedException if the client is already over its quota
    */
   static void charge(RequestContext context, int partitions, int firstStrict)
       throws RefusedException {

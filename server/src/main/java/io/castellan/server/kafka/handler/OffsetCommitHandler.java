@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * OffsetCommit: keeps how far a group got; answered when the offsets are in the log.
+ * Handles OffsetCommit: stores a group's offsets and responds once they are in the log.
  *
- * <p>Versions 0 to 10. Version 0 keeps offsets in ZooKeeper. Version 1 may bring the commit's own
- * time; 2 to 4 may set how long the offsets are kept; from 9 on members of KIP-848 groups may
- * commit; from 10 on topics are named by id. The group without a name has offsets, too, but no
- * members: Java consumers before 2.2 are in it unless they are told otherwise.
+ * <p>Versions 0 to 10. Version 0 stores offsets in ZooKeeper. Version 1 may carry a commit
+ * timestamp, and versions 2 to 4 a retention time. From version 9 members of consumer groups
+ * (KIP-848) can commit, and version 10 uses topic IDs. The empty group ID can have offsets but no
+ * members; it is the default of Java consumers before Kafka 2.2.
  */
 public final class OffsetCommitHandler
     implements Handler<OffsetCommit.Request, OffsetCommit.Response> {
@@ -41,10 +41,10 @@ public final class OffsetCommitHandler
   private final OldOffsets oldOffsets;
 
   /**
-   * Answers from the shards of this broker.
+   * Creates the handler.
    *
-   * @param zooKeeper where version 0 keeps offsets
-   * @param maxMetadataBytes {@code offset.metadata.max.bytes}
+   * @param zooKeeper the offset store for version 0
+   * @param maxMetadataBytes the value of {@code offset.metadata.max.bytes}
    */
   public OffsetCommitHandler(
       KeyedShards<GroupShard> groups,
@@ -150,7 +150,7 @@ public final class OffsetCommitHandler
         retentionTimeMs == UNSET ? UNSET : commitTimeMs + retentionTimeMs);
   }
 
-  /** Puts the shard's codes into the places that were still without an error. */
+  /** Fills in the coordinator's results for the partitions that passed validation. */
   static List<ErrorCode> merge(List<ErrorCode> checked, List<ErrorCode> committed) {
     List<ErrorCode> merged = new ArrayList<>(checked.size());
     int next = 0;

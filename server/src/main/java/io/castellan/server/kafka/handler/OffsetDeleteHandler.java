@@ -19,18 +19,17 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * OffsetDelete: forgets what a group committed for some partitions (KIP-496); answered when that is
- * in the log.
+ * Handles OffsetDelete: deletes a group's committed offsets for some partitions (KIP-496) and
+ * responds once the deletion is in the log.
  *
- * <p>Version 0. An error of the whole group stands alone; a partition that does not exist, or that
- * the group reads, has its own.
+ * <p>Version 0. A group-level error is returned without partitions. An unknown partition, or one
+ * that the group is subscribed to, gets its own error.
  */
 public final class OffsetDeleteHandler
     implements Handler<OffsetDelete.Request, OffsetDelete.Response> {
   private final KeyedShards<GroupShard> groups;
   private final Supplier<ClusterImage> cluster;
 
-  /** Deletes from the shards of this broker. */
   public OffsetDeleteHandler(KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
     this.cluster = cluster;

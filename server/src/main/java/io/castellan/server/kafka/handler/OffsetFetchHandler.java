@@ -23,12 +23,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * OffsetFetch: what groups committed.
+ * Handles OffsetFetch: returns groups' committed offsets.
  *
- * <p>Versions 0 to 10. Version 0 reads ZooKeeper. Before 2 all topics must be named and an error
- * stands with each partition; from 8 on several groups at once; from 10 on topics are named by id.
- * An offset that was never committed is -1 without an error. From 7 on a client may ask for offsets
- * that no open transaction can change, and is told {@code UNSTABLE_OFFSET_COMMIT} meanwhile.
+ * <p>Versions 0 to 10. Version 0 reads from ZooKeeper. Before version 2 the topics must be listed
+ * and errors are reported per partition. Version 8 fetches several groups at once, and version 10
+ * uses topic IDs. A partition without a committed offset gets -1 and no error. From version 7 a
+ * client can require stable offsets, and gets {@code UNSTABLE_OFFSET_COMMIT} while an open
+ * transaction may change them.
  */
 public final class OffsetFetchHandler
     implements Handler<OffsetFetch.Request, OffsetFetch.Response> {
@@ -41,9 +42,9 @@ public final class OffsetFetchHandler
   private final OldOffsets oldOffsets;
 
   /**
-   * Answers from the shards of this broker.
+   * Creates the handler.
    *
-   * @param zooKeeper where version 0 reads offsets
+   * @param zooKeeper the offset store for version 0
    */
   public OffsetFetchHandler(
       KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster, ZooKeeperOffsets zooKeeper) {
@@ -107,7 +108,10 @@ public final class OffsetFetchHandler
         : new OffsetFetch.Response(0, wanted.topicsWith(error), ErrorCode.NONE.code(), List.of());
   }
 
-  /** A denial is logged only for topics that the request names; others are filtered out. */
+  /**
+   * Returns the topic authorization check. Denials are logged only for topics that the request
+   * lists; others are silently filtered out.
+   */
   private static Predicate<String> visible(RequestContext context, boolean named) {
     return topic ->
         named
@@ -120,7 +124,7 @@ public final class OffsetFetchHandler
     PARTITIONS
   }
 
-  /** Every group is looked up in its own shard; the last one that is found sends the answer. */
+  /** Looks up each group in its own shard, and sends the response after the last one. */
   private void fetchGroups(
       RequestContext context, OffsetFetch.Request request, Answer<OffsetFetch.Response> answer) {
     List<OffsetFetch.Request.Group> groupsWanted = request.groups();
@@ -138,7 +142,7 @@ public final class OffsetFetchHandler
     ClusterImage image = cluster.get();
     AtomicReferenceArray<OffsetFetch.Response.Group> found = new AtomicReferenceArray<>(count);
     AtomicInteger left = new AtomicInteger(count);
-    // A group that is named again shares the list of all its offsets, which may be long.
+    // Duplicate entries of a group share the list of all its offsets, which may be long.
     Map<String, List<OffsetFetch.Response.Topics>> allOffsets = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       int place = i;
@@ -176,7 +180,10 @@ public final class OffsetFetchHandler
     }
   }
 
-  /** A member of a KIP-848 group must be up to date to see what it may go on from. */
+  /**
+   * Fetches one group's offsets. A member of a consumer group (KIP-848) must send its current
+   * member epoch.
+   */
   private static OffsetFetch.Response.Group fetch(
       GroupShard shard,
       OffsetFetch.Request.Group asked,

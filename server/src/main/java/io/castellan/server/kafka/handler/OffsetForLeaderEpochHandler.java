@@ -13,20 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Says where an epoch of a partition's leader ended, so that a replica or a consumer learns whether
- * its own position still belongs to the log (KIP-101, KIP-279, KIP-320).
+ * Handles OffsetForLeaderEpoch: returns the end offset of a leader epoch, so that a follower or
+ * consumer can detect log truncation (KIP-101, KIP-279, KIP-320).
  *
- * <p>Versions 0 to 4. 1: the epoch that was found. 2: epoch of the leader that the client believes
- * in. An epoch that nothing is known of has epoch and offset -1.
+ * <p>Versions 0 to 4. Version 1 also returns the epoch that was found. Version 2 adds the client's
+ * current leader epoch. An unknown epoch gets -1 for both epoch and offset.
  */
 public final class OffsetForLeaderEpochHandler
     implements Handler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
   private final PartitionLookup partitions;
 
-  /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   */
   public OffsetForLeaderEpochHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
   }

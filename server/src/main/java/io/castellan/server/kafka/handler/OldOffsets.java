@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Version 0 of OffsetCommit and OffsetFetch, as clients of 0.8 speak it: offsets are kept in
- * ZooKeeper, whatever the group. Where nothing is kept, or the partition is not known, the answer
- * is offset -1 and {@code UNKNOWN_TOPIC_OR_PARTITION}, as in stock.
+ * Handles version 0 of OffsetCommit and OffsetFetch, which Kafka 0.8 clients use to store offsets
+ * in ZooKeeper. As in Apache Kafka, a partition that is unknown or has no stored offset gets offset
+ * -1 and {@code UNKNOWN_TOPIC_OR_PARTITION}.
  */
 final class OldOffsets {
   private static final long NO_OFFSET = -1;
@@ -30,7 +30,10 @@ final class OldOffsets {
   private final int maxMetadataBytes;
 
   /**
-   * @param maxMetadataBytes {@code offset.metadata.max.bytes}; the metadata itself is not kept
+   * Creates the handler.
+   *
+   * @param maxMetadataBytes the value of {@code offset.metadata.max.bytes}; the metadata is checked
+   *     but not stored
    */
   OldOffsets(ZooKeeperOffsets offsets, Supplier<ClusterImage> cluster, int maxMetadataBytes) {
     this.offsets = offsets;
@@ -77,7 +80,10 @@ final class OldOffsets {
     left.done();
   }
 
-  /** Each partition is an operation in ZooKeeper. */
+  /**
+   * Rejects the request if it has too many partitions, since each costs one ZooKeeper operation.
+   * Returns whether it was rejected.
+   */
   private static boolean rejects(int partitions, Answer<?> answer) {
     String excess = RequestLimits.get().checkChanges(partitions);
     if (excess != null) {
@@ -86,7 +92,7 @@ final class OldOffsets {
     return excess != null;
   }
 
-  /** A consumer of these versions needs for its offsets what it needs to read. */
+  /** Checks that the client may perform the operation on both the group and the topic. */
   private static ErrorCode denied(
       RequestContext context, String group, String topic, Operation ofGroup) {
     if (!context.mayWithGroup(ofGroup, group)) {
@@ -161,7 +167,7 @@ final class OldOffsets {
     return new OffsetFetch.Response.Partition(partition, offset, -1, "", error.code());
   }
 
-  /** Runs something once all have ended: the parts, and whoever starts them. */
+  /** Runs a callback after all added operations, and the caller that started them, are done. */
   private static final class Countdown {
     private final AtomicInteger left = new AtomicInteger(1);
     private final Runnable last;

@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 
 /**
- * The outcomes of one request's parts, which come in any order and on any thread; when the last is
- * there, all are handed on in the order of the parts.
+ * Collects the results of a request's entries, which arrive in any order and on any thread, and
+ * passes them on in entry order once all have arrived.
  *
- * @param <T> one part's outcome
+ * @param <T> the result of one entry
  */
 final class Outcomes<T> {
   private final AtomicReferenceArray<T> slots;
@@ -19,8 +19,10 @@ final class Outcomes<T> {
   private final Consumer<List<T>> done;
 
   /**
-   * @param count how many parts there are; for none, {@code done} runs at once
-   * @param done takes all outcomes, on the thread that brought the last
+   * Creates a collector.
+   *
+   * @param count the number of entries; if it is 0, the callback runs immediately
+   * @param done receives all results, on the thread that set the last one
    */
   Outcomes(int count, Consumer<List<T>> done) {
     this.slots = new AtomicReferenceArray<>(count);
@@ -31,7 +33,7 @@ final class Outcomes<T> {
     }
   }
 
-  /** The outcome of a part; once for each. */
+  /** Sets the result of one entry. Must be called exactly once per entry. */
   void set(int part, T outcome) {
     slots.set(part, outcome);
     if (open.decrementAndGet() == 0) {

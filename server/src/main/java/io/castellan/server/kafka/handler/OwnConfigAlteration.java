@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Alters the settings of groups and of clients' metrics, which need not exist: a group may be set
- * up before its first member comes.
+ * Alters the configs of groups and client metrics subscriptions. The resource need not exist: a
+ * group can be configured before its first member joins.
  */
 final class OwnConfigAlteration {
   private final ClusterMember member;
@@ -24,7 +24,7 @@ final class OwnConfigAlteration {
     this.config = config;
   }
 
-  /** Whether a kind of resource is one of these. */
+  /** Returns whether the resource type is a group or a client metrics subscription. */
   static boolean isOf(byte type) {
     return type == ConfigResources.GROUP || type == ConfigResources.CLIENT_METRICS;
   }

@@ -8,15 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partition that a request means, by name or by topic id, or why it is not served here.
+ * Resolves the partition that a request refers to, by topic name or ID, or the error if this broker
+ * cannot serve it.
  */
 final class PartitionLookup {
 
   /**
-   * What was found.
+   * The result of a lookup.
    *
-   * @param error {@code NONE}, or what the client is told
-   * @param partition null unless the error is {@code NONE}
+   * @param error the error for the client, or {@code NONE}
+   * @param partition the partition, or null on error
    */
   record Found(ErrorCode error, @Nullable PartitionProxy partition) {
     private static Found not(ErrorCode error) {
@@ -33,10 +34,9 @@ final class PartitionLookup {
   }
 
   /**
-   * The name of the topic that a request means.
+   * Returns the name of the topic that a request refers to, or null if its topic ID is unknown.
    *
-   * @param byId whether the request's version names topics by id
-   * @return null when no topic has the id
+   * @param byId whether the request version identifies topics by ID
    */
   @Nullable String topicName(boolean byId, String name, Uuid topicId) {
     if (!byId) {
@@ -46,7 +46,7 @@ final class PartitionLookup {
     return hosted != null ? hosted : cluster.topicName(topicId);
   }
 
-  /** A partition that this broker leads. */
+  /** Looks up a partition that this broker must lead. */
   Found leading(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
@@ -59,7 +59,7 @@ final class PartitionLookup {
             : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
-  /** A file of a partition could not be read. */
+  /** Reports that one of a partition's files could not be read. */
   void onUnreadable(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
@@ -67,7 +67,10 @@ final class PartitionLookup {
     }
   }
 
-  /** A partition that a reader may be served from here: one that is led, or for some followed. */
+  /**
+   * Looks up a partition for reading. This broker must lead it, or follow it if the client may read
+   * from followers.
+   */
   Found readable(String topic, int partition, boolean anyReplica) {
     PartitionProxy found = table.find(topic, partition);
     return found != null && anyReplica && found.role().follows()
@@ -75,12 +78,14 @@ final class PartitionLookup {
         : leading(topic, partition);
   }
 
-  /** One of some brokers that stands in a rack in which this broker does not; -1 for none. */
+  /** See {@link ClusterLookup#nearer}. */
   int nearer(List<Integer> brokers, String rack, int choice) {
     return cluster.nearer(brokers, rack, choice);
   }
 
-  /** Who leads a partition, for the answer's hint (KIP-951); null when that is not known. */
+  /**
+   * Returns a partition's leader for the hint in a response (KIP-951), or null if it is unknown.
+   */
   ClusterLookup.@Nullable Leader leader(String topic, int partition, String listenerName) {
     return cluster.leader(topic, partition, listenerName);
   }

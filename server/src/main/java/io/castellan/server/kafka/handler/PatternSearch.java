@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Finds what a client's regular expression stands for, in slices, so that whoever shares the
- * executor never waits for long, and not for ever: an expression that takes too long is given up.
+ * Filters items by a client's regular expression. It runs in time slices so that other tasks on the
+ * executor are not starved, and gives up when it exceeds its time budget.
  *
- * @param <T> what is looked through
+ * @param <T> the item type
  */
 final class PatternSearch<T> {
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -24,7 +24,9 @@ final class PatternSearch<T> {
   private final Function<T, String> text;
 
   /**
-   * @param text what the expression is compared with
+   * Creates a filter.
+   *
+   * @param text returns the text of an item that the expression is matched against
    */
   PatternSearch(Executor executor, ClientPattern pattern, Function<T, String> text) {
     this.executor = executor;
@@ -33,10 +35,10 @@ final class PatternSearch<T> {
   }
 
   /**
-   * Search.
+   * Starts filtering on the executor.
    *
-   * @param found takes those that match, in order; on the executor
-   * @param givenUp runs instead when it takes too long
+   * @param found receives the matching items in order, on the executor
+   * @param givenUp runs instead if the time budget is exceeded
    */
   void search(Iterable<T> all, Consumer<List<T>> found, Runnable givenUp) {
     List<T> matching = new ArrayList<>();

@@ -9,21 +9,20 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.partition.PartitionTable;
 
 /**
- * Appends record batches to the partitions that this broker leads.
+ * Handles Produce: appends record batches to the partitions that this broker leads.
  *
- * <p>Versions 0 to 13. acks=0 has no answer at all, and closes the connection when something went
- * wrong; acks=1 is answered when the leader's log has the records, acks=-1 when all replicas in
- * sync have them. One bad record fails its batch, and no other partition of the request.
+ * <p>Versions 0 to 13. With acks=0 there is no response, and an error closes the connection. With
+ * acks=1 the response is sent once the leader's log has the records, and with acks=-1 once all
+ * in-sync replicas have them. An invalid record fails its batch but no other partition of the
+ * request.
  *
- * <ul>
- *   <li>0 to 2: records are of any format; those of formats 0 and 1 become one batch of format 2.
- *       3: records must be one batch of format 2, and may be transactional. 4: storage errors by
- *       their own code. 5: the log's start. 7: zstd. 8: errors per record. 10: a hint at the leader
- *       (KIP-951). 13: topics by id.
- * </ul>
+ * <p>Versions 0 to 2 accept any message format and up-convert formats 0 and 1 to one batch of
+ * format 2. From version 3 the records must be one batch of format 2, which may be transactional.
+ * Version 4 adds {@code KAFKA_STORAGE_ERROR}, 5 the log start offset, 7 zstd, 8 per-record errors,
+ * 10 leader hints (KIP-951), and 13 topic IDs.
  */
 public final class ProduceHandler implements Handler<Produce.Request, Produce.Response> {
-  /** The first version that names topics by their ids only (KIP-516). */
+  /** The first version that identifies topics only by ID (KIP-516). */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
   private final PartitionLookup partitions;
@@ -32,12 +31,14 @@ public final class ProduceHandler implements Handler<Produce.Request, Produce.Re
   private final Runnable onTopicWithoutId;
 
   /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   * @param appends how records get into the partitions
-   * @param traffic counts
-   * @param onTopicWithoutId a producer that has to name topics by their ids has none of one: it is
-   *     to learn of no such version when it connects again
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param appends appends the batches
+   * @param traffic records produce metrics
+   * @param onTopicWithoutId called when a producer sends the zero topic ID; it should stop
+   *     advertising the versions that need topic IDs before the producer reconnects
    */
   public ProduceHandler(
       PartitionTable table,
@@ -71,7 +72,8 @@ public final class ProduceHandler implements Handler<Produce.Request, Produce.Re
       RequestContext context, Produce.Request request, Answer<Produce.Response> answer) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
-      answer.close("no id for a topic"); // an answer to the id zero would mean nothing to it
+      // the producer could not match a response for the zero ID to a topic
+      answer.close("the Produce request has a topic without a topic ID");
       return;
     }
     new ProduceInFlight(partitions, appends, traffic, context, request, answer).start();

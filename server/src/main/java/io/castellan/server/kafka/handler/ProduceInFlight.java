@@ -21,11 +21,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Produce request while its partitions append. Started on the event loop; each partition's lane
- * puts its result into its own place, and whichever is the last builds the answer.
+ * A Produce request whose partitions are being appended to. It starts on the event loop; each
+ * partition's lane stores its result in its own slot, and the last one to finish builds the
+ * response.
  */
 final class ProduceInFlight {
-  /** With these stock tells nothing of the log. */
+  /** For these errors Apache Kafka returns no log start offset. */
   private static final Set<ErrorCode> WITHOUT_LOG =
       Set.of(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -35,7 +36,7 @@ final class ProduceInFlight {
           ErrorCode.CORRUPT_MESSAGE,
           ErrorCode.KAFKA_STORAGE_ERROR);
 
-  /** The client id under which stock lets its own tools write to internal topics. */
+  /** The client ID that Apache Kafka allows to write to internal topics. */
   private static final String ADMIN_CLIENT = "__admin_client";
 
   private static final Produce.Response.LeaderIdAndEpoch NO_LEADER =
@@ -50,12 +51,15 @@ final class ProduceInFlight {
   private final AppendResult[][] results;
   private final AtomicInteger pending;
 
-  /** How many results there have to be before no log looks at the request's bytes any more. */
+  /**
+   * The number of batches that still use the request's buffer. The frame is released when it
+   * reaches zero.
+   */
   private final AtomicInteger unwritten;
 
   private final Traffic traffic;
 
-  /** One partition's batch, from its event loop to the partition's lane. */
+  /** Receives the progress of one partition's batch from the partition's lane. */
   private final class Batch implements Consumer<AppendResult>, Runnable {
     private final int t;
     private final int p;
@@ -66,7 +70,10 @@ final class ProduceInFlight {
       this.p = p;
     }
 
-    /** It waits for other replicas, perhaps for long: memory that others need must not. */
+    /**
+     * Called when the batch is written and only waits for replication, so that the request's memory
+     * is released early.
+     */
     @Override
     public void run() {
       written = true;
@@ -99,7 +106,8 @@ final class ProduceInFlight {
     int topics = request.topicData().size();
     this.topicNames = new @Nullable String[topics];
     this.results = new AppendResult[topics][];
-    int count = 1; // one for the start itself: nothing is answered before all have been started
+    // one extra, so that the response is not sent before all appends have started
+    int count = 1;
     for (int t = 0; t < topics; t++) {
       results[t] = new AppendResult[request.topicData().get(t).partitionData().size()];
       count += results[t].length;
@@ -139,7 +147,7 @@ final class ProduceInFlight {
   private void start(int t, int p, Produce.Request.PartitionProduceData data) {
     String topic = topicNames[t];
     if (topic == null) {
-      refuse(t, p, ErrorCode.UNKNOWN_TOPIC_ID, "no topic has the id");
+      refuse(t, p, ErrorCode.UNKNOWN_TOPIC_ID, "This server does not host this topic ID.");
       return;
     }
     if (request.acks() < -1 || request.acks() > 1) {
@@ -147,11 +155,11 @@ final class ProduceInFlight {
           t,
           p,
           ErrorCode.INVALID_REQUIRED_ACKS,
-          "acks: " + request.acks() + " (expected: -1, 0 or 1)");
+          "Invalid acks value " + request.acks() + ". It must be -1, 0 or 1.");
       return;
     }
     if (TopicNames.isInternal(topic) && !context.clientId().equals(ADMIN_CLIENT)) {
-      refuse(t, p, ErrorCode.INVALID_TOPIC_EXCEPTION, "topic " + topic + " is internal");
+      refuse(t, p, ErrorCode.INVALID_TOPIC_EXCEPTION, "Cannot append to internal topic " + topic);
       return;
     }
     PartitionLookup.Found found = partitions.leading(topic, data.index());
@@ -161,7 +169,11 @@ final class ProduceInFlight {
     }
     ByteBuf records = buffer(data.records());
     if (records == null) {
-      refuse(t, p, ErrorCode.INVALID_RECORD, "records: null (expected: one batch)");
+      refuse(
+          t,
+          p,
+          ErrorCode.INVALID_RECORD,
+          "The records are null. Each partition must contain one record batch.");
       return;
     }
     ErrorCode refused = judge(records);
@@ -182,14 +194,16 @@ final class ProduceInFlight {
     return records instanceof BufferedRecords buffered ? buffered.buffer() : null;
   }
 
-  /** What the version of the request forbids; the rest is the log's to judge. */
+  /**
+   * Checks the restrictions that depend on the request version. The log validates everything else.
+   */
   private ErrorCode judge(ByteBuf records) {
     int index = records.readerIndex();
     if (records.readableBytes() <= RecordBatch.MAGIC_OFFSET) {
-      return ErrorCode.NONE; // no whole entry: the log finds the words
+      return ErrorCode.NONE; // too short to check; the log reports the error
     }
     if (records.getByte(index + RecordBatch.MAGIC_OFFSET) < RecordBatch.MAGIC) {
-      // Up to version 2 any format is taken, whatever the version was made for, as in stock.
+      // As in Apache Kafka, versions up to 2 accept any message format.
       return context.version() < 3 ? ErrorCode.NONE : ErrorCode.INVALID_RECORD;
     }
     if (records.readableBytes() < RecordBatch.HEADER_SIZE) {
@@ -244,16 +258,19 @@ final class ProduceInFlight {
     }
   }
 
-  /** A producer that wants no answer learns of an error by losing its connection, as in stock. */
+  /**
+   * Completes an acks=0 request. As in Apache Kafka, an error is signaled by closing the
+   * connection.
+   */
   private void finishWithoutAnswer() {
     for (int t = 0; t < results.length; t++) {
       for (int p = 0; p < results[t].length; p++) {
         AppendResult result = results[t][p];
         if (!result.isAppended()) {
           answer.close(
-              "acks=0 and "
+              "a Produce request with acks=0 failed with "
                   + result.error()
-                  + " for "
+                  + " for partition "
                   + topicNames[t]
                   + "-"
                   + request.topicData().get(t).partitionData().get(p).index());
@@ -291,7 +308,8 @@ final class ProduceInFlight {
     }
     ErrorCode error = result.error();
     if (error == ErrorCode.KAFKA_STORAGE_ERROR && context.version() < 4) {
-      error = ErrorCode.NOT_LEADER_OR_FOLLOWER; // the client knows no better one
+      // older clients do not know KAFKA_STORAGE_ERROR
+      error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     List<Produce.Response.BatchIndexAndErrorMessage> recordErrors = List.of();
     if (!result.recordErrors().isEmpty()) {

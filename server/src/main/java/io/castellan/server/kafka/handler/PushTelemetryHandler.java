@@ -10,15 +10,17 @@ import io.castellan.server.kafka.telemetry.Telemetry;
 import java.util.Map;
 import java.util.concurrent.Executor;
 
-/** PushTelemetry: takes what a client has measured of itself (KIP-714). Version 0. */
+/** Handles PushTelemetry: accepts the metrics that a client pushes (KIP-714). Version 0. */
 public final class PushTelemetryHandler
     implements Handler<PushTelemetry.Request, PushTelemetry.Response> {
   private final Telemetry telemetry;
   private final Executor readers;
 
   /**
-   * @param telemetry keeps it
-   * @param readers runs what unpacks it, which takes too long for an event loop
+   * Creates the handler.
+   *
+   * @param telemetry stores the metrics
+   * @param readers decompresses and parses them, which is too slow for an event loop
    */
   public PushTelemetryHandler(Telemetry telemetry, Executor readers) {
     this.telemetry = telemetry;

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * ReadShareGroupState: the leader of a partition asks where a share group is (KIP-932). See {@link
- * ShareStateShard#read}.
+ * Handles ReadShareGroupState: a partition leader loads a share group's state for the partition
+ * (KIP-932). See {@link ShareStateShard#read}.
  *
- * <p>Version 0. Between brokers.
+ * <p>Version 0. Sent only by brokers.
  */
 public final class ReadShareGroupStateHandler
     implements Handler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
@@ -33,7 +33,6 @@ public final class ReadShareGroupStateHandler
 
   private final KeyedShards<ShareStateShard> shards;
 
-  /** Answers from the shards of this broker. */
   public ReadShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
   }

@@ -13,10 +13,11 @@ import io.castellan.server.kafka.share.state.StateSummary;
 import java.util.function.Consumer;
 
 /**
- * ReadShareGroupStateSummary: how far a share group is with partitions, in short (KIP-932).
+ * Handles ReadShareGroupStateSummary: returns a summary of a share group's progress in some
+ * partitions (KIP-932).
  *
- * <p>Versions 0 and 1. 1: how many records behind the start are done with (KIP-1226). Between
- * brokers.
+ * <p>Versions 0 and 1. Version 1 adds the number of completed records after the start offset
+ * (KIP-1226). Sent only by brokers.
  */
 public final class ReadShareGroupStateSummaryHandler
     implements Handler<ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
@@ -32,7 +33,6 @@ public final class ReadShareGroupStateSummaryHandler
 
   private final KeyedShards<ShareStateShard> shards;
 
-  /** Answers from the shards of this broker. */
   public ReadShareGroupStateSummaryHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
   }

@@ -7,12 +7,11 @@ import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 
-/** RenewDelegationToken: makes a token last longer. Versions 0 to 2. */
+/** Handles RenewDelegationToken: extends a token's expiry time. Versions 0 to 2. */
 public final class RenewDelegationTokenHandler
     implements Handler<RenewDelegationToken.Request, RenewDelegationToken.Response> {
   private final TokenDesk desk;
 
-  /** Changes tokens there. */
   public RenewDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
   }

@@ -11,12 +11,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a request that may name something more than once. The work is done once for each
- * distinct entry, and the response repeats the same result object, as Apache Kafka repeats the
- * result. So a repeated entry costs only its encoding, which {@link
- * RequestContext#onRepeatedResults} bounds.
+ * Deduplicates the entries of a request. The work is done once per distinct entry, and the response
+ * repeats the result for each duplicate, as Apache Kafka does. A duplicate therefore costs only its
+ * encoding, which {@link RequestContext#onRepeatedResults} bounds.
  *
- * @param <T> an entry
+ * @param <T> the entry type
  */
 final class Repeats<T> {
   private final List<T> distinct = new ArrayList<>();
@@ -34,8 +33,11 @@ final class Repeats<T> {
   }
 
   /**
-   * @param key equal for entries with the same result; null for an entry that equals no other. Keys
-   *     are comparable so that a client cannot slow the hash table down with collisions
+   * Deduplicates entries by key.
+   *
+   * @param key returns equal keys for entries with the same result, or null for an entry that is
+   *     never a duplicate; keys are comparable so that a client cannot slow down the hash table
+   *     with collisions
    */
   static <T, K extends Comparable<K>> Repeats<T> of(List<T> entries, Function<T, @Nullable K> key) {
     Repeats<T> repeats = new Repeats<>(entries.size());
@@ -54,17 +56,17 @@ final class Repeats<T> {
     return repeats;
   }
 
-  /** The distinct entries, in the order of their first occurrence. */
+  /** Returns the distinct entries in the order of their first occurrence. */
   List<T> distinct() {
     return distinct;
   }
 
-  /** Whether the request's entry at this index occurs more than once. */
+  /** Returns whether the request's entry at this index occurs more than once. */
   boolean isRepeated(int entry) {
     return repeated.get(slots[entry]);
   }
 
-  /** The result of each of the request's entries, from those of the {@link #distinct} ones. */
+  /** Expands the results of the {@link #distinct} entries to one result per request entry. */
   <R> List<R> expand(RequestContext context, List<R> results) {
     if (repeated.isEmpty()) {
       return results;

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * SaslAuthenticate: a token of the mechanism that a client has chosen, and the answer to it.
+ * Handles SaslAuthenticate: exchanges one token of the negotiated SASL mechanism.
  *
- * <p>Versions 0 to 2; since 1 the client learns how long its proof holds (KIP-368). Who fails is
- * told so after {@code connection.failed.authentication.delay.ms}, in the same words for every
- * reason: a guess at a password must not be told from a guess at a name.
+ * <p>Versions 0 to 2. From version 1 the response includes the session lifetime (KIP-368). A
+ * failure is reported after {@code connection.failed.authentication.delay.ms}, with the same
+ * message for every cause, so that a client cannot tell a wrong password from an unknown user.
  */
 public final class SaslAuthenticateHandler
     implements Handler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
@@ -62,7 +62,7 @@ public final class SaslAuthenticateHandler
               token == null ? Bytes.EMPTY : Bytes.wrap(token),
               authentication.isComplete() ? authentication.lifetimeMs() : 0));
     } catch (SaslException e) {
-      log.warn("authentication failed, {} request=[{}]", e.getMessage(), context);
+      log.warn("SASL authentication failed: {} request=[{}]", e.getMessage(), context);
       String text =
           "Authentication failed during authentication due to invalid credentials with SASL"
               + " mechanism "

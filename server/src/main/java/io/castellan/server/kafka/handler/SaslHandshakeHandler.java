@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * SaslHandshake: a client chooses how to prove who it is.
+ * Handles SaslHandshake: the client selects a SASL mechanism.
  *
- * <p>Versions 0 and 1: after 0 its tokens come without headers, after 1 as {@code
- * SaslAuthenticate}. Who chooses what is not on offer is told what is, and may ask for nothing
- * more.
+ * <p>Versions 0 and 1. After version 0 the tokens follow as raw frames without headers, and after
+ * version 1 as {@code SaslAuthenticate} requests. A client that selects a disabled mechanism gets
+ * the list of enabled ones and is disconnected.
  */
 public final class SaslHandshakeHandler
     implements Handler<SaslHandshake.Request, SaslHandshake.Response> {
@@ -49,7 +49,8 @@ public final class SaslHandshakeHandler
       answer.send(answer(ErrorCode.NONE, authentication));
     } else {
       log.warn(
-          "mechanism refused: {} (offered: {}) request=[{}]",
+          "Client requested the SASL mechanism {}, which is not enabled on this listener enabled={}"
+              + " request=[{}]",
           request.mechanism(),
           authentication.mechanisms(),
           context);

@@ -19,10 +19,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * ShareAcknowledge: a member of a share group says what becomes of records that it has (KIP-932).
+ * Handles ShareAcknowledge: a share group member acknowledges records that it has acquired
+ * (KIP-932).
  *
- * <p>Versions 1 and 2. 2: a member may keep records for longer (KIP-1222). The session must have
- * begun with a ShareFetch; the epoch -1 ends it.
+ * <p>Versions 1 and 2. Version 2 lets a member renew its acquisition locks (KIP-1222). The share
+ * session must have been opened by a ShareFetch; epoch -1 closes it.
  */
 public final class ShareAcknowledgeHandler
     implements Handler<ShareAcknowledge.Request, ShareAcknowledge.Response> {
@@ -31,10 +32,12 @@ public final class ShareAcknowledgeHandler
   private final ShareSessions sessions;
 
   /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   * @param leaders hand records out
-   * @param sessions those of the broker
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param leaders manages the share partitions
+   * @param sessions the broker's share sessions
    */
   public ShareAcknowledgeHandler(
       PartitionTable table, ClusterLookup cluster, ShareLeaders leaders, ShareSessions sessions) {

@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a ShareFetch is answered, as it comes together: the partitions that have something to tell.
- * It holds the batches until {@link #response} hands them on. Belongs to the request.
+ * Accumulates the partition results of one ShareFetch response. It owns the batches until {@link
+ * #response} passes them on. Owned by the request.
  */
 final class ShareFetchAnswer {
   private static final ShareFetch.Response.LeaderIdAndEpoch NO_LEADER =
@@ -38,17 +38,23 @@ final class ShareFetchAnswer {
     this.lockMs = lockMs;
   }
 
-  /** What became of the member's acknowledgements: each is answered, whatever else there is. */
+  /**
+   * Sets the results of the member's acknowledgements. Their partitions are always included in the
+   * response.
+   */
   void acknowledged(Map<ShareKey, ErrorCode> outcomes) {
     acknowledged = outcomes;
   }
 
-  /** The session begins: its partitions are answered, whether or not they have anything. */
+  /**
+   * Includes these partitions even if they have no records, as the first response of a session
+   * must.
+   */
   void tellAll(Collection<ShareKey> partitions) {
     asked = partitions;
   }
 
-  /** What a partition has for the member; nothing is not worth telling. */
+  /** Adds a partition's result, unless it has neither records nor an error. */
   void add(ShareKey key, @Nullable String topic, ShareReading reading) {
     LogSlice slice = reading.slice();
     if (slice != null || reading.error() != ErrorCode.NONE) {
@@ -58,22 +64,24 @@ final class ShareFetchAnswer {
     }
   }
 
-  /** How many records there are. */
+  /** Returns the number of acquired records. */
   long records() {
     return records;
   }
 
-  /** The bytes of their batches. */
+  /** Returns the total size of the batches. */
   long bytes() {
     return bytes;
   }
 
-  /** Whether the member is to hear of something at once. */
+  /**
+   * Returns whether any partition has records or an error, so that the response should be sent now.
+   */
   boolean isNews() {
     return !told.isEmpty();
   }
 
-  /** The answer, which takes over the batches. */
+  /** Builds the response, which takes ownership of the batches. */
   ShareFetch.Response response() {
     Map<ShareKey, Told> all = new LinkedHashMap<>(told);
     Told nothing = new Told(null, ShareReading.nothing(ErrorCode.NONE));

@@ -18,14 +18,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * ShareFetch: a member of a share group gets records that nobody else has, and says what becomes of
- * those that it has had (KIP-932).
+ * Handles ShareFetch: a share group member acquires records exclusively and acknowledges those it
+ * acquired earlier (KIP-932).
  *
- * <p>Versions 1 and 2. 2: records can be counted exactly (KIP-1206), and a member may keep them for
- * longer (KIP-1222). The epoch 0 begins a session, -1 ends it.
+ * <p>Versions 1 and 2. Version 2 adds a strict record limit (KIP-1206) and the renewal of
+ * acquisition locks (KIP-1222). Epoch 0 opens a share session and -1 closes it.
  *
- * <p>Differs from stock: where a group begins to read a partition is written down at once, and not
- * with the first record that is acknowledged, so that it stays the same if the leader changes.
+ * <p>Difference from Apache Kafka: a group's start offset in a partition is persisted immediately,
+ * not with the first acknowledgement, so that it survives a leader change.
  */
 public final class ShareFetchHandler implements Handler<ShareFetch.Request, ShareFetch.Response> {
   private final PartitionLookup partitions;
@@ -35,12 +35,15 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
   private final Traffic traffic;
 
   /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   * @param leaders hand records out
-   * @param sessions those of the broker
-   * @param maxBytes {@code fetch.max.bytes}: the most that one answer holds, beyond its first batch
-   * @param traffic counts
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param leaders manages the share partitions
+   * @param sessions the broker's share sessions
+   * @param maxBytes the value of {@code fetch.max.bytes}, which only a response's first batch may
+   *     exceed
+   * @param traffic records fetch metrics
    */
   public ShareFetchHandler(
       PartitionTable table,
@@ -91,7 +94,8 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
       answer.send(failed(scope.error()));
       return;
     }
-    context.releaseFrame(); // nothing of the request refers to it, and a fetch may wait
+    // the decoded request does not refer to the frame, and the fetch may be delayed
+    context.releaseFrame();
     new ShareFetchInFlight(
             partitions,
             leaders,
@@ -104,7 +108,10 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
         .start(said);
   }
 
-  /** What a fetch keeps while it waits; the session has the partitions, each once. */
+  /**
+   * Returns the request without its partition lists, to save memory during the delay. The session
+   * holds the partitions.
+   */
   private static ShareFetch.Request withoutEntries(ShareFetch.Request request) {
     return new ShareFetch.Request(
         request.groupId(),
@@ -121,7 +128,10 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
         List.of());
   }
 
-  /** Whoever asks for more time with records cannot get others in the same request (KIP-1222). */
+  /**
+   * Returns whether the request also fetches records, which a request that renews locks must not do
+   * (KIP-1222).
+   */
   private static boolean wantsRecords(ShareFetch.Request request) {
     return request.maxWaitMs() != 0
         || request.minBytes() != 0
@@ -152,7 +162,7 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
     }
     int epoch = request.shareSessionEpoch();
     if (epoch == ShareSessions.FIRST) {
-      // Whoever begins has nothing to speak of.
+      // A request that opens a session cannot contain acknowledgements.
       return said.isEmpty()
           ? member.beginSession(named)
           : new ShareSessions.Scope(ErrorCode.INVALID_REQUEST, List.of());
@@ -171,7 +181,7 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
     return sessions.go(member.groupId(), member.memberId(), epoch, named, forgotten);
   }
 
-  /** An answer that says only what is wrong with the request. */
+  /** Returns a response with only a top-level error. */
   private static ShareFetch.Response failed(ErrorCode error) {
     return new ShareFetch.Response(0, error.code(), null, 0, List.of(), List.of());
   }

@@ -22,16 +22,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ShareFetch request until it is answered: first what the member says of records that it has
- * had, then one partition after another is asked for more; if none has any, it waits and asks
- * again. Owned by the connection's event loop.
+ * A ShareFetch request in progress: applies the member's acknowledgements, then acquires records
+ * from one partition after another, and if none has any, waits and tries again. Owned by the
+ * connection's event loop.
  *
- * <p>Partitions are asked in one chain at a time. A partition that had nothing may wake the request
- * while the next ones are still being asked; a second chain would then find, and answer, what the
- * first one has. So the wake is only looked at when the chain is done.
+ * <p>Only one pass over the partitions runs at a time. A partition that was empty may wake the
+ * request while later ones are still being read; a second pass could then respond with what the
+ * first has acquired. A wake-up is therefore handled only after the pass has finished.
  */
 final class ShareFetchInFlight {
-  /** The acquire mode in which records are counted exactly. */
+  /** The acquire mode with a strict record limit (KIP-1206). */
   private static final byte EXACT = 1;
 
   private static final QuotaKey LIMIT = QuotaKey.CONSUMER_BYTE_RATE;
@@ -56,7 +56,9 @@ final class ShareFetchInFlight {
   private boolean closed;
 
   /**
-   * @param wanted all partitions of the member's session; none when it ends
+   * Creates the operation.
+   *
+   * @param wanted all partitions of the member's session, or none if the request closes it
    */
   ShareFetchInFlight(
       PartitionLookup partitions,
@@ -80,7 +82,10 @@ final class ShareFetchInFlight {
     this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
   }
 
-  /** What holds whatever the request says. */
+  /**
+   * Caps the response size at the broker's limit and the client's quota, and sets where metrics are
+   * recorded.
+   */
   ShareFetchInFlight limits(int mostBytes, Traffic counts) {
     long allowed =
         context.quotas().mostAtOnce(LIMIT, context.principal().name(), context.clientId());
@@ -90,9 +95,9 @@ final class ShareFetchInFlight {
   }
 
   /**
-   * Begin.
+   * Starts processing the request.
    *
-   * @param said what becomes of records that the member has
+   * @param said the member's acknowledgements, by partition
    */
   void start(Map<ShareKey, List<Acknowledgement>> said) {
     context.closeHooks().add(onClosed);
@@ -137,7 +142,10 @@ final class ShareFetchInFlight {
         && !context.closeHooks().isInputClosed();
   }
 
-  /** Finds out whether the minimum is ready before any record is locked for the member. */
+  /**
+   * Checks whether the minimum number of bytes is available before any record is locked for the
+   * member.
+   */
   private void measure(int index, int missingBytes, ShareWake waker) {
     boolean tooFew = missingBytes > 0 && mayWait();
     if (tooFew && index == wanted.size()) {
@@ -160,11 +168,14 @@ final class ShareFetchInFlight {
 
   private void acquire(ShareWake waker) {
     watches.clear();
-    // A member that reads many partitions begins with another one each time.
+    // Rotate the first partition with the session epoch, for fairness among the partitions.
     ask(0, Math.floorMod(request.shareSessionEpoch(), wanted.size()), waker);
   }
 
-  /** Asks one partition after another, from one on, until there is enough. */
+  /**
+   * Acquires records from one partition after another, starting at an index, until a limit is
+   * reached.
+   */
   private void ask(int asked, int first, ShareWake waker) {
     for (int i = asked; i < wanted.size(); i++) {
       long recordsLeft = request.maxRecords() - found.records();
@@ -204,7 +215,10 @@ final class ShareFetchInFlight {
     decide();
   }
 
-  /** The counters are sampled before the log is read: see {@link FetchWait}. */
+  /**
+   * Adds a watch for the partition. Its counters are sampled before the log is read; see {@link
+   * FetchWait}.
+   */
   private void watch(PartitionProxy partition) {
     long bytesBefore = partition.readableBytes();
     LogView view = partition.view();
@@ -224,7 +238,7 @@ final class ShareFetchInFlight {
     }
     ShareWake waker = wake;
     if (waker == null || waker.isDone()) {
-      attempt(); // somebody has woken it while the later partitions were asked
+      attempt(); // woken while the later partitions were being read
     } else {
       await(1, waker);
     }
@@ -241,7 +255,8 @@ final class ShareFetchInFlight {
   }
 
   private void onWoken() {
-    if (wait != null) { // else decide() sees it
+    if (wait != null) {
+      // otherwise a pass is running, and it checks for the wake-up when it ends
       stopWaiting();
       attempt();
     }
@@ -269,19 +284,25 @@ final class ShareFetchInFlight {
     if (traffic != null) {
       traffic.onFetched(found.bytes());
     }
-    // A member over its limit waits afterwards: the records are its own already.
+    // A member over its quota is throttled afterwards, because it has already acquired the records.
     context.charge(LIMIT, (double) found.bytes());
     answer.send(found.response());
   }
 
-  /** The client has stopped sending and may be gone: acquire no more records for it. */
+  /**
+   * Ends the delay without acquiring more records, because the client has closed its output and may
+   * be gone.
+   */
   private void endWait() {
     if (wait != null) {
       finish();
     }
   }
 
-  /** The connection is gone. What the member was given meanwhile goes back with its session. */
+  /**
+   * Abandons the fetch because the connection has closed. Records acquired meanwhile are released
+   * with the session.
+   */
   private void cancel() {
     closed = true;
     if (wait != null) {

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ShareGroupDescribe: share groups with their members (KIP-932).
+ * Handles ShareGroupDescribe: describes share groups and their members (KIP-932).
  *
  * <p>Version 1.
  */
@@ -28,10 +28,6 @@ public final class ShareGroupDescribeHandler
   private final ShareGroups groups;
   private final Supplier<ClusterImage> cluster;
 
-  /**
-   * @param shards of this broker
-   * @param cluster has the names of topics
-   */
   public ShareGroupDescribeHandler(KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster) {
     this.groups = new ShareGroups(shards);
     this.cluster = cluster;

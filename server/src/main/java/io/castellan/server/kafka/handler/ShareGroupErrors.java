@@ -3,11 +3,11 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** Errors of share groups in words, as tools show them. */
+/** Error messages for share group requests, as the admin tools display them. */
 final class ShareGroupErrors {
   private ShareGroupErrors() {}
 
-  /** Null when the error says it all. */
+  /** Returns the message for an error, or null if the error code is sufficient. */
   static @Nullable String text(String groupId, ErrorCode error) {
     return error == ErrorCode.GROUP_ID_NOT_FOUND ? "Group " + groupId + " not found." : null;
   }

@@ -22,8 +22,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ShareGroupHeartbeat: a member of a share group joins, is alive, or leaves, and learns what to
- * read (KIP-932).
+ * Handles ShareGroupHeartbeat: a share group member joins, stays alive or leaves, and receives its
+ * assignment (KIP-932).
  *
  * <p>Version 1.
  */
@@ -31,7 +31,6 @@ public final class ShareGroupHeartbeatHandler
     implements Handler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
   private final ShareGroups groups;
 
-  /** Answers from the shards of this broker. */
   public ShareGroupHeartbeatHandler(KeyedShards<GroupShard> shards) {
     this.groups = new ShareGroups(shards);
   }
@@ -104,7 +103,10 @@ public final class ShareGroupHeartbeatHandler
     return wrong == null ? null : ShareHeartbeatResult.refused(ErrorCode.INVALID_REQUEST, wrong);
   }
 
-  /** What is wrong with a request, whatever the group; null when nothing is. */
+  /**
+   * Returns the error message for a request that is invalid regardless of the group's state, or
+   * null.
+   */
   static @Nullable String complain(ShareGroupHeartbeat.Request request) {
     String rack = request.rackId();
     if (request.memberId().isBlank()) {
@@ -145,7 +147,7 @@ public final class ShareGroupHeartbeatHandler
                     .toList()));
   }
 
-  /** The numbers of each topic's partitions, in order. */
+  /** Returns the sorted partition indexes of each topic. */
   static Map<Uuid, List<Integer>> byTopic(Set<TopicIdPartition> partitions) {
     Map<Uuid, List<Integer>> byTopic = new TreeMap<>();
     for (TopicIdPartition partition : new TreeSet<>(partitions)) {

@@ -9,26 +9,28 @@ import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Leads requests to share groups. */
+/** Routes requests to share groups on their coordinator shards. */
 record ShareGroups(KeyedShards<GroupShard> shards) {
 
-  /** A request to a group. */
+  /** An operation on a share group. */
   interface Task {
-    /** Decide. On the group's lane. */
+    /** Runs the operation on the group's lane. */
     void run(ShareGroup group, long nowMs, Effects out);
   }
 
   /**
-   * Put a request to a group.
+   * Submits an operation to a group.
    *
-   * @param joins whether the group is made if there is none
-   * @param refused told instead {@code GROUP_ID_NOT_FOUND}, or why this broker cannot
+   * @param joins whether to create the group if it does not exist
+   * @param refused called instead with {@code GROUP_ID_NOT_FOUND} or a coordinator error
    */
   void ask(String groupId, boolean joins, Task task, Consumer<ErrorCode> refused) {
     submit(groupId, shard -> joins, task, refused);
   }
 
-  /** The same for an admin, for whom the group is made only if no other has its name. */
+  /**
+   * Submits an admin operation, creating the share group only if no group of any type has that ID.
+   */
   void askOrMake(String groupId, Task task, Consumer<ErrorCode> refused) {
     submit(groupId, shard -> !shard.knows(groupId), task, refused);
   }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a share group that has sent a request: what it may reach, and what it says of records
- * that it has. Belongs to the request.
+ * The share group member that sent a request: resolves and authorizes its partitions, manages its
+ * session and applies its acknowledgements. Owned by the request.
  */
 final class ShareMember {
   private final PartitionLookup partitions;
@@ -26,7 +26,7 @@ final class ShareMember {
   private final String groupId;
   private final String memberId;
 
-  /** A partition that was asked for, or why it cannot be had. */
+  /** A requested partition, or the error that prevents access to it. */
   record Reached(@Nullable String topic, ErrorCode error, @Nullable PartitionProxy partition) {}
 
   ShareMember(
@@ -64,7 +64,7 @@ final class ShareMember {
     return new Reached(topic, found.error(), found.partition());
   }
 
-  /** Begins a session, which ends with the connection at the latest. */
+  /** Opens a share session, which is closed at the latest when the connection closes. */
   ShareSessions.Scope beginSession(List<ShareKey> wanted) {
     Runnable before = sessions.whenLost(groupId, memberId);
     if (before != null) {
@@ -80,7 +80,7 @@ final class ShareMember {
     return scope;
   }
 
-  /** Ends the session; what the member has kept is for others now. */
+  /** Closes the share session and releases the member's acquired records. */
   void endSession() {
     Runnable whenLost = sessions.whenLost(groupId, memberId);
     if (whenLost != null) {
@@ -97,11 +97,11 @@ final class ShareMember {
   }
 
   /**
-   * Says what becomes of records.
+   * Applies the member's acknowledgements.
    *
-   * @param all by partition
-   * @param renews whether the request says that more time is asked for
-   * @param done told the outcome for each partition, on the event loop
+   * @param all the acknowledgements by partition
+   * @param renews whether the request is marked as a lock renewal
+   * @param done receives each partition's result, on the event loop
    */
   void acknowledge(
       Map<ShareKey, List<Acknowledgement>> all,

@@ -13,32 +13,32 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * The partitions of a request to the coordinator of share groups' state: each is asked about by
- * itself, and all are answered together, in the form of the request.
+ * Splits a share coordinator request into one operation per partition, and assembles the results in
+ * the order and shape of the request.
  *
- * @param <T> a topic of the request
- * @param <P> a partition of the request
- * @param <R> a partition of the answer
+ * @param <T> the request's topic type
+ * @param <P> the request's partition type
+ * @param <R> the response's partition type
  */
 record ShareStateParts<T, P, R>(
     Function<T, Uuid> topicId, Function<T, List<P>> partitions, ToIntFunction<P> number) {
 
-  /** A question about one partition. */
+  /** The operation for one partition. */
   interface Question<P, R> {
     /**
-     * Ask.
+     * Runs the operation.
      *
-     * @param answer told once, by any thread
+     * @param answer called once with the result, on any thread
      */
     void ask(ShareKey key, P partition, Consumer<R> answer);
   }
 
   /**
-   * Ask, if the client is a broker.
+   * Runs the operation for every partition if the client has CLUSTER_ACTION.
    *
-   * @param refusal what is answered of a partition that is not asked about
-   * @param form makes a topic of the answer
-   * @param done told all of them
+   * @param refusal builds the result of a partition for which the operation is not run
+   * @param form builds a topic of the response
+   * @param done receives all topic results
    */
   <S> void ask(
       RequestContext context,

@@ -12,24 +12,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records that stay in their file: the kernel copies them to the socket (sendfile). A few are read
- * instead, and leave together with the rest of the answer: one system call and one packet instead
- * of three of each, for each of which the client would wake.
+ * A records payload that stays in its segment file and is sent with sendfile. A small payload is
+ * copied into the response buffer instead, which takes one system call and one packet instead of
+ * three, each of which would wake the client.
  */
 final class SliceRecords implements RecordsPayload {
   private static final Logger log = LoggerFactory.getLogger(SliceRecords.class);
 
   /**
-   * Up to here two copies cost less than two more packets. It holds for all records of an answer
-   * together: a consumer of a thousand partitions that does not read must not take a thousand times
-   * as much memory.
+   * Up to this size, two copies cost less than two extra packets. The limit applies to all records
+   * of a response together, which bounds the memory held for a consumer of many partitions that
+   * does not read.
    */
   private static final int FEW_BYTES = 32 * 1024;
 
   private final LogSlice slice;
   private final ByteBufAllocator allocator;
 
-  /** Takes over the slice. */
+  /** Takes ownership of the slice. */
   SliceRecords(LogSlice slice) {
     this(slice, PooledByteBufAllocator.DEFAULT);
   }
@@ -54,7 +54,7 @@ final class SliceRecords implements RecordsPayload {
     return read;
   }
 
-  /** The records in memory; null if they cannot be read, or there is no memory for them. */
+  /** Reads the records into a buffer. Returns null if the read fails or memory is exhausted. */
   private @Nullable ByteBuf read() {
     ByteBuf read = null;
     try {
@@ -62,7 +62,11 @@ final class SliceRecords implements RecordsPayload {
       slice.readInto(read, 0, slice.sizeInBytes());
       return read;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      log.warn("records not read, sent from their file position={} reason={}", slice, e.toString());
+      log.warn(
+          "Failed to copy records into a buffer; sending them directly from the segment file"
+              + " slice={} reason={}",
+          slice,
+          e.toString());
       ReferenceCountUtil.release(read);
       return null;
     }

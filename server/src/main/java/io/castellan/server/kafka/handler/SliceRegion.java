@@ -6,14 +6,14 @@ import io.castellan.server.kafka.log.LogSlice;
 import io.netty.channel.DefaultFileRegion;
 
 /**
- * A slice of a segment as the transports send it. It must be a {@link DefaultFileRegion}, since the
- * native transport hands only those to sendfile; but the file is the segment's, so the end of the
- * region lets go of the segment instead of closing the file.
+ * A log slice as a Netty file region. It must be a {@link DefaultFileRegion}, because the native
+ * transport uses sendfile only for those. The file belongs to the segment, so deallocating the
+ * region releases the segment instead of closing the file.
  */
 final class SliceRegion extends DefaultFileRegion implements Streamable {
   private final LogSlice slice;
 
-  /** Takes over the slice. */
+  /** Takes ownership of the slice. */
   SliceRegion(LogSlice slice) {
     super(slice.channel(), slice.position(), slice.sizeInBytes());
     this.slice = slice;

@@ -15,17 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A slice of a segment that is sent part by part: read into memory for connections whose bytes are
- * encrypted, so that of an answer of many megabytes one part is there; or by turns, so that others
- * are served between the parts; or both. Owned by its connection's event loop.
+ * Sends a log slice in chunks. For TLS connections each chunk is read into memory, so that only one
+ * chunk of a large response is buffered at a time. For backfills the chunks are paced, so that
+ * other connections are served in between. Both can apply at once. Owned by the connection's event
+ * loop.
  */
 final class SliceStream implements RecordsPayload, RecordsStream, Streamable {
   private static final Logger log = LoggerFactory.getLogger(SliceStream.class);
 
-  /** What is sent from a file in about the time that a small fetch takes. */
+  /** Roughly what sendfile transfers in the time that a small fetch takes. */
   private static final int TURN_BYTES = 128 * 1024;
 
-  /** Some records of TLS, each of 16 KiB, for every time that the socket is written to. */
+  /** Several 16 KiB TLS records per socket write. */
   private static final int READ_BYTES = 256 * 1024;
 
   private final LogSlice slice;
@@ -41,12 +42,17 @@ final class SliceStream implements RecordsPayload, RecordsStream, Streamable {
     this.reads = reads;
   }
 
-  /** Buffers, each as soon as it is asked for. Takes over the slice. */
+  /**
+   * Returns a stream that reads each chunk into a buffer on demand. Takes ownership of the slice.
+   */
   static SliceStream read(LogSlice slice) {
     return new SliceStream(slice, Runnable::run, READ_BYTES, true);
   }
 
-  /** Regions of the file, each when it has its turn. Takes over the slice. */
+  /**
+   * Returns a stream of file regions, each sent when the scheduler allows. Takes ownership of the
+   * slice.
+   */
   static SliceStream byTurns(LogSlice slice, Executor turns) {
     return new SliceStream(slice, turns, TURN_BYTES, false);
   }
@@ -84,7 +90,10 @@ final class SliceStream implements RecordsPayload, RecordsStream, Streamable {
       slice.readInto(read, from, bytes);
       return read;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      log.error("records cannot be read, connection closed file={}", slice, e);
+      log.error(
+          "Failed to read records while sending a response; closing the connection slice={}",
+          slice,
+          e);
       ReferenceCountUtil.release(read);
       return null;
     }

@@ -13,16 +13,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A controller has this broker stop replicas, and delete them where it says so.
+ * Handles StopReplica: the controller tells this broker to stop replicas, and optionally to delete
+ * them.
  *
- * <p>Versions 0 to 4. 1: the broker's epoch (KIP-380). 3: each partition has its leader epoch, by
- * which late requests are told, and says for itself whether it is deleted.
+ * <p>Versions 0 to 4. Version 1 adds the broker epoch (KIP-380). In version 3 each partition has
+ * its own delete flag and a leader epoch that identifies stale requests.
  */
 public final class StopReplicaHandler
     implements Handler<StopReplica.Request, StopReplica.Response> {
   private static final int ANY_LEADER_EPOCH = -1;
 
-  /** One partition with what became of it. */
+  /** A partition and the pending result of stopping it. */
   private record Outcome(TopicPartition partition, CompletionStage<ErrorCode> error) {
     StopReplica.Response.PartitionError toAnswer() {
       return new StopReplica.Response.PartitionError(
@@ -34,9 +35,6 @@ public final class StopReplicaHandler
 
   private final ControllerOrders orders;
 
-  /**
-   * @param orders carries out what is decided
-   */
   public StopReplicaHandler(ControllerOrders orders) {
     this.orders = orders;
   }

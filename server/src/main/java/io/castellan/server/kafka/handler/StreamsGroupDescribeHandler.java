@@ -17,14 +17,16 @@ import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** StreamsGroupDescribe: streams groups with their topologies and members. Versions 0 and 1. */
+/**
+ * Handles StreamsGroupDescribe: describes streams groups with their topologies and members.
+ * Versions 0 and 1.
+ */
 public final class StreamsGroupDescribeHandler
     implements Handler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
   private static final int NOT_ASKED = Integer.MIN_VALUE;
 
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public StreamsGroupDescribeHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }

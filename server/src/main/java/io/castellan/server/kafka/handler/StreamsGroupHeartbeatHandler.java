@@ -24,9 +24,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * StreamsGroupHeartbeat: a member of a streams group joins, is alive or leaves, and is told its
- * tasks (KIP-1071). Topics that the application needs for itself are created in the name of whoever
- * asks. Versions 0 and 1.
+ * Handles StreamsGroupHeartbeat: a streams group member joins, stays alive or leaves, and receives
+ * its tasks (KIP-1071). The application's internal topics are created with the caller's
+ * permissions. Versions 0 and 1.
  */
 public final class StreamsGroupHeartbeatHandler
     implements Handler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
@@ -35,7 +35,6 @@ public final class StreamsGroupHeartbeatHandler
   private final KeyedShards<GroupShard> groups;
   private final InternalTopics internalTopics;
 
-  /** Answers from the shards of this broker. */
   public StreamsGroupHeartbeatHandler(
       KeyedShards<GroupShard> groups, InternalTopics internalTopics) {
     this.groups = groups;
@@ -124,7 +123,7 @@ public final class StreamsGroupHeartbeatHandler
         forbidden.add(topic.name());
       }
     }
-    // Asked before they are tried again: who waits is to learn why.
+    // Read the previous failures before retrying, so that the waiting member learns the cause.
     List<String> failures =
         internalTopics.failures(wishes.stream().map(NewTopic.Wish::name).toList());
     internalTopics.create(wishes, 2 * outcome.response().heartbeatIntervalMs());

@@ -17,11 +17,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A streams group in the words of StreamsGroupDescribe. */
+/** Converts a streams group description to a StreamsGroupDescribe response entry. */
 final class StreamsGroupPicture {
   private static final String ASSIGNOR = "sticky";
 
-  /** Nobody keeps descriptions in words here. */
+  /** The status for a topology description that is not stored. Castellan never stores one. */
   private static final byte NOT_STORED = 1;
 
   private StreamsGroupPicture() {}
@@ -42,7 +42,7 @@ final class StreamsGroupPicture {
         ASSIGNOR);
   }
 
-  /** The names of all topics that are told of. */
+  /** Returns the names of all topics that the description would reveal. */
   static Set<String> topics(GroupPicture group) {
     Set<String> names = new TreeSet<>();
     StreamsGroupRecord.Topology topology = group.topology();

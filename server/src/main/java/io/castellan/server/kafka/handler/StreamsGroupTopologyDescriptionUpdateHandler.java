@@ -9,11 +9,11 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
 
 /**
- * StreamsGroupTopologyDescriptionUpdate: a streams application describes itself in words. Version
- * 0.
+ * Handles StreamsGroupTopologyDescriptionUpdate, with which a Kafka Streams application uploads a
+ * description of its topology. Version 0.
  *
- * <p>Answered as by every stock broker to which nobody has added a plugin that keeps descriptions;
- * heartbeats never ask for one.
+ * <p>Castellan responds like an Apache Kafka broker without a topology description plugin, and its
+ * heartbeat responses never request a description.
  */
 public final class StreamsGroupTopologyDescriptionUpdateHandler
     implements Handler<

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a streams heartbeat must be like, whatever the group is; in stock's order and words. */
+/**
+ * Authorizes and validates a StreamsGroupHeartbeat request independently of the group's state, with
+ * the same check order and messages as Apache Kafka.
+ */
 final class StreamsHeartbeatRules {
   private static final int JOINS = 0;
   private static final int AWAY = -2;
@@ -40,7 +43,10 @@ final class StreamsHeartbeatRules {
     checkEpoch(request);
   }
 
-  /** Stock has no such rule, and refuses all that come in the same moment. */
+  /**
+   * Limits the size of the client tags and the topology. Apache Kafka has no such check, and
+   * instead fails every request batched with the oversized one.
+   */
   static void checkSize(Request request) throws Refusal {
     String tags = MemberText.complain("ClientTags", MemberText.ofPairs(request.clientTags()));
     if (tags != null) {

@@ -18,15 +18,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * SyncGroup: the leader hands everyone's assignment in, a member gets its own; answered when the
- * assignment is stored.
+ * Handles SyncGroup: the group leader submits all assignments, and each member receives its own.
+ * The response is sent once the assignments are stored.
  *
- * <p>Versions 0 to 5; from 5 on the member's idea of the protocol is checked (KIP-559).
+ * <p>Versions 0 to 5. From version 5 the member's protocol type and name are checked (KIP-559).
  */
 public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGroup.Response> {
   private final KeyedShards<GroupShard> groups;
 
-  /** Answers from the shards of this broker. */
   public SyncGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
   }
@@ -67,7 +66,9 @@ public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGr
             assignments);
     ShardRuntime.Task<GroupShard> task =
         (shard, nowMs, out) -> {
-          context.releaseFrame(); // it counts while it is queued, but a sync may wait for minutes
+          // the frame counts against the memory limit while queued, but not during a sync that may
+          // wait for minutes
+          context.releaseFrame();
           shard
               .classic()
               .sync(request.groupId(), sync, result -> answer.send(encode(result)), nowMs, out);
@@ -77,13 +78,14 @@ public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGr
     if (assignments.isEmpty()) {
       groups.submitBrief(request.groupId(), task, refused);
     } else {
-      groups.submit(request.groupId(), task, refused); // writes down, and tells, what all have got
+      // the leader's request writes and distributes every member's assignment
+      groups.submit(request.groupId(), task, refused);
     }
   }
 
   /**
-   * A coordinator that loads knows of no join phase: the member has to join again, as after any
-   * change. Clients do not expect to be told of the loading here, and would give up.
+   * Makes the member rejoin while the coordinator is loading, since the join phase is lost. Clients
+   * treat COORDINATOR_LOAD_IN_PROGRESS as fatal for SyncGroup.
    */
   private static ErrorCode answerWhile(ErrorCode refusal) {
     return refusal == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS

@@ -15,9 +15,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What the four requests about delegation tokens have in common. For any thread. */
+/** The logic shared by the four delegation token handlers. Thread-safe. */
 public final class TokenDesk {
-  /** The first version whose answers tell who asked for a token (KIP-373). */
+  /** The first version whose responses include the token's requester (KIP-373). */
   private static final int TELLS_REQUESTER = 3;
 
   private static final Principal UNTOLD = new Principal("", "");
@@ -29,7 +29,9 @@ public final class TokenDesk {
   private final Clock clock;
 
   /**
-   * @param secrets null where there are no tokens
+   * Creates the service.
+   *
+   * @param secrets null if delegation tokens are disabled
    */
   public TokenDesk(
       TokenSettings settings, @Nullable TokenSecrets secrets, ClusterMember member, Clock clock) {
@@ -41,10 +43,10 @@ public final class TokenDesk {
   }
 
   /**
-   * Why somebody may not ask about tokens at all; NONE when he may. He must have proved who he is,
-   * by something else than a token: those who have one cannot make it last.
+   * Returns the error if the client may not make token requests, or NONE. The client must be
+   * authenticated, and not by a token, so that a token cannot be used to extend itself.
    *
-   * @param changes whether it takes the controller
+   * @param changes whether the request modifies tokens, which only the controller may do
    */
   ErrorCode objection(RequestContext context, boolean changes) {
     if (context.principal().equals(Principal.ANONYMOUS) || context.authentication().isByToken()) {
@@ -56,12 +58,14 @@ public final class TokenDesk {
     return changes && !member.isController() ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
   }
 
-  /** Who asked for a token, as the answer to a request tells it. */
+  /**
+   * Returns the requester for the response, or an empty principal if the version has no such field.
+   */
   static Principal told(Principal requester, RequestContext context) {
     return context.version() >= TELLS_REQUESTER ? requester : UNTOLD;
   }
 
-  /** The secret of a token, which its holder proves to know. */
+  /** Returns the token's HMAC, which its holder authenticates with. */
   byte[] secret(DelegationToken token) {
     return secrets == null ? new byte[0] : secrets.of(token);
   }
@@ -71,11 +75,11 @@ public final class TokenDesk {
   }
 
   /**
-   * Make a token.
+   * Creates a token.
    *
-   * @param maxLifetimeMs for how long it can be renewed, if that is less than may be; 0 or less for
-   *     as long as may be
-   * @param done takes NONE, or why there is none
+   * @param maxLifetimeMs how long the token can be renewed, capped at the configured maximum; 0 or
+   *     less means that maximum
+   * @param done receives the error code and the token
    */
   void create(
       Principal owner,
@@ -93,13 +97,13 @@ public final class TokenDesk {
     store.put(token, error -> done.accept(error, token));
   }
 
-  /** Renew a token; a negative time stands for the usual one. */
+  /** Renews a token. A negative period means the configured default. */
   void renew(Principal by, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
     long forMs = periodMs < 0 ? settings.renewalMs() : periodMs;
     change(by, secret, done, (token) -> extended(token, forMs));
   }
 
-  /** End a token after some time; at once if that is negative. */
+  /** Expires a token after a period, or immediately if the period is negative. */
   void expire(Principal by, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
     change(by, secret, done, token -> periodMs < 0 ? null : extended(token, periodMs));
   }

@@ -7,10 +7,10 @@ import io.castellan.server.kafka.cluster.TopicImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic as a request names it: by name, or from some version on by id.
+ * A topic as a request identifies it: by name or, in newer versions, by ID.
  *
- * @param name null when the id is not known
- * @param id as it was given; zero when the version has names
+ * @param name the topic name, or null if the ID is unknown
+ * @param id the ID from the request, or zero if the version uses names
  */
 record TopicNaming(@Nullable String name, Uuid id) implements Comparable<TopicNaming> {
   /** Keeps a hash table fast when a client chooses names whose hash codes collide. */
@@ -28,7 +28,10 @@ record TopicNaming(@Nullable String name, Uuid id) implements Comparable<TopicNa
     return new TopicNaming(topic == null ? null : topic.name(), id);
   }
 
-  /** Whether a partition exists; an unknown id is told apart from an unknown name. */
+  /**
+   * Returns NONE if the partition exists, otherwise the error for an unknown ID or an unknown topic
+   * or partition.
+   */
   ErrorCode check(ClusterImage image, int partition) {
     if (name == null) {
       return ErrorCode.UNKNOWN_TOPIC_ID;
@@ -38,7 +41,7 @@ record TopicNaming(@Nullable String name, Uuid id) implements Comparable<TopicNa
         : ErrorCode.NONE;
   }
 
-  /** The name, or nothing in a version that has ids. */
+  /** Returns the name, or the empty string if the ID is unknown. */
   String nameOrEmpty() {
     return name == null ? "" : name;
   }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What comes and goes, over all topics. Any thread. */
+/** Broker-wide produce and fetch counters, summed over all topics. Thread-safe. */
 public final class Traffic {
   private final LongAdder produces = new LongAdder();
   private final LongAdder fetches = new LongAdder();
@@ -14,49 +14,49 @@ public final class Traffic {
   private final LongAdder failedFetches = new LongAdder();
   private final LongAdder bytesToFollowers = new LongAdder();
 
-  /** Somebody has brought records for so many partitions, taken or refused. */
+  /** Counts the partitions of a produce request, whether or not the appends succeed. */
   public void onProduce(int partitions) {
     produces.add(partitions);
   }
 
-  /** Somebody has read so many partitions, a consumer or a follower. */
+  /** Counts the partitions of a fetch request from a consumer or follower. */
   public void onFetch(int partitions) {
     fetches.add(partitions);
   }
 
-  /** Records of one partition are in the log. */
+  /** Counts records appended to one partition. */
   public void onProduced(long messages, int bytes) {
     messagesIn.add(messages);
     bytesIn.add(bytes);
   }
 
-  /** Records of one partition were refused. */
+  /** Counts a failed append to one partition. */
   public void onProduceFailed(int bytes) {
     failedProduces.increment();
     bytesRejected.add(bytes);
   }
 
-  /** Records go out. */
+  /** Counts bytes sent to a consumer. */
   public void onFetched(long bytes) {
     bytesOut.add(bytes);
   }
 
-  /** Records go out to a follower. */
+  /** Counts bytes sent to a follower. */
   public void onReplicated(long bytes) {
     bytesToFollowers.add(bytes);
   }
 
-  /** A partition was not read, for an error. */
+  /** Counts a partition whose fetch failed. */
   public void onFetchFailed() {
     failedFetches.increment();
   }
 
-  /** Partitions of produce requests, which is what stock counts. */
+  /** Returns the total produce requests, counted per partition as in Apache Kafka. */
   public long produces() {
     return produces.sum();
   }
 
-  /** Partitions of fetch requests, which is what stock counts. */
+  /** Returns the total fetch requests, counted per partition as in Apache Kafka. */
   public long fetches() {
     return fetches.sum();
   }

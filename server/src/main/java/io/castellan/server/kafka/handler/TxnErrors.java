@@ -2,14 +2,14 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 
-/** Errors of transactions in the words of older clients. */
+/** Maps transaction errors to the codes that older clients understand. */
 final class TxnErrors {
   private TxnErrors() {}
 
   /**
-   * What a client of a version is told.
+   * Returns the error code to send to a client of this version.
    *
-   * @param fencedSince the first version whose clients know {@code PRODUCER_FENCED} (KIP-588)
+   * @param fencedSince the first version that supports {@code PRODUCER_FENCED} (KIP-588)
    */
   static short code(ErrorCode error, int version, int fencedSince) {
     return error == ErrorCode.PRODUCER_FENCED && version < fencedSince
@@ -18,11 +18,11 @@ final class TxnErrors {
   }
 
   /**
-   * What the coordinator of transactions says, to a client that has asked somebody else and takes
-   * the wrong word for the end of its producer, or looks for another broker.
+   * Maps a transaction coordinator's error for a client that sent its request to a partition leader
+   * or group coordinator. Unmapped, the client would treat it as fatal or look for another broker.
    *
-   * @param knowsAbortable whether it knows {@code TRANSACTION_ABORTABLE} (KIP-890)
-   * @param tryAgain what has it ask the same broker again
+   * @param knowsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
+   * @param tryAgain the error that makes the client retry on the same broker
    */
   static ErrorCode ofCoordinator(ErrorCode error, boolean knowsAbortable, ErrorCode tryAgain) {
     return switch (error) {
@@ -30,8 +30,9 @@ final class TxnErrors {
           knowsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
       case PRODUCER_FENCED -> ErrorCode.INVALID_PRODUCER_EPOCH;
       case CONCURRENT_TRANSACTIONS,
-          UNKNOWN_TOPIC_OR_PARTITION, // the coordinator has yet to hear of it
-          OPERATION_NOT_ATTEMPTED, // or of another that was asked about with it
+          // the coordinator's metadata lacks this partition so far
+          UNKNOWN_TOPIC_OR_PARTITION,
+          OPERATION_NOT_ATTEMPTED, // or another partition of the same request
           COORDINATOR_LOAD_IN_PROGRESS,
           COORDINATOR_NOT_AVAILABLE,
           NOT_COORDINATOR ->

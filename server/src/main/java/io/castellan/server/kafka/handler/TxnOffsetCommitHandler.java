@@ -28,13 +28,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Keeps how far a group got, to count when a producer's transaction is committed (KIP-98).
+ * Handles TxnOffsetCommit: stores a group's offsets, which take effect when the producer's
+ * transaction commits (KIP-98).
  *
- * <p>Versions 0 to 6. 2: leader epochs, and clients that survive {@code
- * COORDINATOR_LOAD_IN_PROGRESS}. 3: the member that reads, so that a fenced one is refused
- * (KIP-447). 4: {@code TRANSACTION_ABORTABLE}. 5: the client has not told the transaction's
- * coordinator of the group, which is done here (KIP-890). 6: topics are named by id, and a member's
- * old epoch has an error of its own (KIP-1319).
+ * <p>Versions 0 to 6. Version 2 adds leader epochs, and its clients handle {@code
+ * COORDINATOR_LOAD_IN_PROGRESS}. Version 3 identifies the consuming member, so that a fenced one is
+ * rejected (KIP-447). Version 4 adds {@code TRANSACTION_ABORTABLE}. From version 5 the broker, not
+ * the client, adds the offsets partition to the transaction (KIP-890). Version 6 uses topic IDs and
+ * has a separate error for a stale member epoch (KIP-1319).
  */
 public final class TxnOffsetCommitHandler
     implements Handler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
@@ -52,11 +53,11 @@ public final class TxnOffsetCommitHandler
   private final BooleanSupplier verifies;
 
   /**
-   * Answers from the shards of this broker.
+   * Creates the handler.
    *
-   * @param membership tells the coordinators of transactions, or asks them
-   * @param verifies whether they are asked where clients have told them already, {@code
-   *     transaction.partition.verification.enable}
+   * @param membership adds partitions to transactions, or verifies that they were added
+   * @param verifies the value of {@code transaction.partition.verification.enable}: whether to
+   *     verify partitions that the client has added itself
    */
   public TxnOffsetCommitHandler(
       KeyedShards<GroupShard> groups,
@@ -138,7 +139,8 @@ public final class TxnOffsetCommitHandler
                 Collections.nCopies(offsets.size(), toClient(error, context.version())));
     TopicImage groupOffsets = image.topic(OffsetsTopic.NAME);
     if (groupOffsets == null) {
-      refused.accept(ErrorCode.NOT_COORDINATOR); // of any group: another broker may know more
+      // this broker coordinates no group, but another may have newer metadata
+      refused.accept(ErrorCode.NOT_COORDINATOR);
       return;
     }
     withTransaction(
@@ -162,7 +164,7 @@ public final class TxnOffsetCommitHandler
         });
   }
 
-  /** The partition that keeps the group's offsets has to belong to the transaction. */
+  /** Adds the group's offsets partition to the transaction, or verifies that it was added. */
   private void withTransaction(
       int version, TxnOffsetCommit.Request request, TopicImage offsets, Consumer<ErrorCode> then) {
     TopicPartition partition =
@@ -180,7 +182,9 @@ public final class TxnOffsetCommitHandler
     }
   }
 
-  /** KAFKA-7296: clients before 2.3 could not bear a coordinator that loads. */
+  /**
+   * Maps COORDINATOR_LOAD_IN_PROGRESS for clients before 2.3, which cannot handle it (KAFKA-7296).
+   */
   private static ErrorCode toClient(ErrorCode error, int version) {
     return error == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && version < LOADING_SINCE
         ? ErrorCode.COORDINATOR_NOT_AVAILABLE

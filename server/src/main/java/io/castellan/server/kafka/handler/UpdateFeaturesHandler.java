@@ -22,11 +22,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * UpdateFeatures: says which features the cluster uses from now on (KIP-584); only the controller
- * does it.
+ * Handles UpdateFeatures: changes the cluster's finalized feature levels (KIP-584). Only the
+ * controller handles it.
  *
- * <p>Versions 0 to 2. 0: a flag allows to go down. 1: the direction, and checking without writing.
- * 2: all changes or none, answered by one error.
+ * <p>Versions 0 to 2. Version 0 has a flag that allows downgrades. Version 1 adds the upgrade type
+ * and validate-only mode. In version 2 the updates are atomic and share one error.
  */
 public final class UpdateFeaturesHandler
     implements Handler<UpdateFeatures.Request, UpdateFeatures.Response> {
@@ -37,7 +37,6 @@ public final class UpdateFeaturesHandler
 
   private final ClusterMember member;
 
-  /** Changes them through this member. */
   public UpdateFeaturesHandler(ClusterMember member) {
     this.member = member;
   }
@@ -118,7 +117,8 @@ public final class UpdateFeaturesHandler
                           error.code(),
                           error == ErrorCode.NONE
                               ? null
-                              : "The features were not written: ask again.",
+                              : "Failed to write the finalized features to ZooKeeper. Retry the"
+                                    + " request.",
                           error == ErrorCode.NONE ? results : List.of())));
     }
   }
@@ -141,7 +141,8 @@ public final class UpdateFeaturesHandler
       return e.error();
     }
     if (ClusterFeatures.ALWAYS.containsKey(change.feature())) {
-      return new AdminError(ErrorCode.NONE, null); // it is so already
+      // built-in features are always at this level
+      return new AdminError(ErrorCode.NONE, null);
     }
     if (change.level() < 1) {
       levels.remove(change.feature());

@@ -8,20 +8,17 @@ import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 
 /**
- * A controller says what clients are to be told: which brokers live, and who leads what.
+ * Handles UpdateMetadata: the controller sends the live brokers and partition states that this
+ * broker reports to clients. Each request lists all live brokers but only the changed partitions.
+ * The response is sent once clients can see the update.
  *
- * <p>Versions 0 to 8. 1: several endpoints of a broker. 2: racks. 3: names of listeners. 4: offline
- * replicas. 5: the broker's epoch (KIP-380), partitions by topic. 7: topic ids. Brokers are named
- * completely each time, partitions as far as they have changed. It is answered when clients are
- * told so.
+ * <p>Versions 0 to 8. Version 1 adds multiple endpoints per broker, 2 racks, 3 listener names, 4
+ * offline replicas, 5 the broker epoch (KIP-380) and grouping by topic, and 7 topic IDs.
  */
 public final class UpdateMetadataHandler
     implements Handler<UpdateMetadata.Request, UpdateMetadata.Response> {
   private final ControllerOrders orders;
 
-  /**
-   * @param orders carries out what is decided
-   */
   public UpdateMetadataHandler(ControllerOrders orders) {
     this.orders = orders;
   }

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * WriteShareGroupState: the leader of a partition tells what became of its records in a share group
- * (KIP-932). See {@link ShareStateShard#write}.
+ * Handles WriteShareGroupState: a partition leader persists the delivery state of a share group's
+ * records (KIP-932). See {@link ShareStateShard#write}.
  *
- * <p>Versions 0 and 1. 1: how many records behind the start are done with (KIP-1226). Between
- * brokers.
+ * <p>Versions 0 and 1. Version 1 adds the number of completed records after the start offset
+ * (KIP-1226). Sent only by brokers.
  */
 public final class WriteShareGroupStateHandler
     implements Handler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
@@ -37,7 +37,6 @@ public final class WriteShareGroupStateHandler
 
   private final KeyedShards<ShareStateShard> shards;
 
-  /** Answers from the shards of this broker. */
   public WriteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
   }

@@ -19,23 +19,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ends transactions in the partitions that are led here: appends a COMMIT or ABORT marker to each,
- * as the coordinator asks (KIP-98), or who may alter the cluster and finds one hanging (KIP-664);
- * and answers when all replicas in sync have it.
+ * Handles WriteTxnMarkers: appends a COMMIT or ABORT marker to partitions that this broker leads,
+ * and responds once all in-sync replicas have it. The request comes from the transaction
+ * coordinator (KIP-98), or from an operator with ALTER on the cluster who aborts a hanging
+ * transaction (KIP-664).
  *
- * <p>Versions 0 to 2. 2: whether the end has raised the producer's epoch, by which a marker that
- * comes too late is known (KIP-1228). A coordinator or producer of an older epoch is told so, for
- * each partition.
+ * <p>Versions 0 to 2. Version 2 indicates whether the producer epoch was bumped, which lets the
+ * partition detect a late marker (KIP-1228). A stale coordinator or producer epoch is reported per
+ * partition.
  */
 public final class WriteTxnMarkersHandler
     implements Handler<WriteTxnMarkers.Request, WriteTxnMarkers.Response> {
   private final PartitionLookup partitions;
   private final MarkerAppender appender;
 
-  /**
-   * @param table the partitions served here
-   * @param cluster for those that are not
-   */
   public WriteTxnMarkersHandler(
       PartitionTable table, ClusterLookup cluster, MarkerAppender appender) {
     this.partitions = new PartitionLookup(table, cluster);

@@ -21,30 +21,29 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Topics as they stand in answers to Metadata, kept for those who ask next: when a broker has died,
- * hundreds of clients ask within a moment, and most of them the same. Any thread.
+ * Caches the encoded topic entries of Metadata responses, because hundreds of clients request the
+ * same metadata at once after a broker fails. Thread-safe.
  *
- * <p>What is kept is of one version and one listener, for clients of one kind see the same. Each
- * topic is written when it is asked for, and again only when it has changed, or a broker has come
- * or gone. All topics together are one buffer, which every answer about all of them shares: many
- * clients that read slowly do not have a copy each.
+ * <p>Entries are cached per listener and API version. A topic is encoded on first use, and again
+ * only after it changes or the set of live brokers does. The list of all topics is one buffer that
+ * all responses share, so slow clients do not each hold a copy.
  *
- * <p>Nobody waits for anybody: two threads that miss the same topic both write it, and one of the
- * two is kept. The shared buffer is released when another takes its place, and who has begun to
- * send it holds it until then; the last one is left to the garbage collector, and so are those that
- * an answer loses which cannot be written.
+ * <p>The cache is lock-free: two threads that miss the same topic both encode it, and one result is
+ * kept. The shared buffer is released when it is replaced, but responses in flight retain it. The
+ * garbage collector frees the last buffer, and any that is leaked by a response that fails to
+ * encode.
  */
 final class WrittenTopics {
-  /** How many kinds of clients are remembered; with one more, all are forgotten. */
+  /** Maximum number of listener and version combinations. Exceeding it clears the cache. */
   private static final int MOST_KINDS = 16;
 
-  /** Of clients that are told the same. */
+  /** Clients with the same listener and version get identical topic entries. */
   private record Kind(String listener, int version) {}
 
   private record Piece(TopicImage topic, byte[] bytes) {}
 
   private record Whole(Map<String, TopicImage> topics, ByteBuf bytes) {
-    /** Null if it has been released meanwhile. */
+    /** Returns a retained duplicate of the buffer, or null if it has already been released. */
     @Nullable ByteBuf share() {
       try {
         return bytes.retainedDuplicate();
@@ -54,13 +53,13 @@ final class WrittenTopics {
     }
   }
 
-  /** Freed when they are released, or by the garbage collector. */
+  /** Its buffers are freed on release, or otherwise by the garbage collector. */
   private final ByteBufAllocator buffers = new UnpooledByteBufAllocator(true, true, false);
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
   private final ConcurrentHashMap<Kind, Shelf> shelves = new ConcurrentHashMap<>();
 
-  /** All topics that there are. */
+  /** Returns the entries of all topics. */
   List<Topic> all(MetadataView view) {
     return new WrittenList<>() {
       private @Nullable List<TopicImage> images;
@@ -86,10 +85,10 @@ final class WrittenTopics {
   }
 
   /**
-   * Some topics.
+   * Returns the entries of the given topics.
    *
-   * @param topics a {@link TopicImage} for each that is told as everybody is told it, and else the
-   *     {@link Topic} itself
+   * @param topics for each topic, a {@link TopicImage} if its entry is the same for all clients,
+   *     otherwise the {@link Topic} entry itself
    */
   List<Topic> some(MetadataView view, List<Record> topics) {
     return new WrittenList<>() {
@@ -143,7 +142,7 @@ final class WrittenTopics {
     }
   }
 
-  /** What is kept for one kind of clients, as long as the same brokers live. */
+  /** The cached topics of one listener and version, valid while the live brokers are unchanged. */
   private final class Shelf {
     private final Map<Integer, BrokerImage> brokers;
     private final ConcurrentHashMap<String, Piece> pieces = new ConcurrentHashMap<>();
@@ -153,7 +152,9 @@ final class WrittenTopics {
       this.brokers = brokers;
     }
 
-    /** Not of another image's brokers, nor full of topics that have been deleted. */
+    /**
+     * Returns whether the entry matches the image's brokers and has not accumulated deleted topics.
+     */
     boolean isOf(ClusterImage now) {
       return brokers == now.brokers() && pieces.size() <= now.topics().size();
     }
@@ -179,7 +180,7 @@ final class WrittenTopics {
       }
     }
 
-    /** All topics, one behind the other; the caller's to release. */
+    /** Returns the concatenated entries of all topics. The caller must release the buffer. */
     ByteBuf all(MetadataView view) {
       Map<String, TopicImage> topics = view.now().topics();
       Whole known = whole.get();

@@ -70,9 +70,7 @@ class TrioTransactionsTest {
       int epoch = admin.describeTransactions(List.of("x")).description("x").get().producerEpoch();
       assertTrue(
           epoch >= 6,
-          "expected an epoch bump for each transaction, but the epoch is "
-              + epoch
-              + " (expected: a new one for each transaction)");
+          "the producer epoch is only " + epoch + ", but each transaction should bump it");
     }
   }
 

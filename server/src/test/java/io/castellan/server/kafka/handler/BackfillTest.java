@@ -31,7 +31,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How records leave that have come from the disk. */
+/** Tests how records that were read from disk are sent. */
 class BackfillTest {
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
   private final BackfillTurns turns =
@@ -55,7 +55,7 @@ class BackfillTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void inOnePieceWhereNobodyKeepsUpAndWhatFollowsIsReadAhead() throws Exception {
+  void sendsWholeSliceAndReadsAheadWithoutCaughtUpConsumers() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process forget =
@@ -70,7 +70,7 @@ class BackfillTest {
   }
 
   @Test
-  void inOnePieceToAFollowerWhoeverKeepsUp() throws IOException {
+  void sendsWholeSliceToFollowerDespiteCaughtUpConsumers() throws IOException {
     turns.onKeptUp();
     try (Backfill backfill = Backfill.on(turns, true)) {
       parts.add(assertInstanceOf(FileRegion.class, backfill.take(slice).transfer(stored.length)));
@@ -79,14 +79,14 @@ class BackfillTest {
   }
 
   @Test
-  void partByPartFromTheirFileWhereSomebodyDoes() throws IOException {
+  void sendsPacedFileRegionsWhileConsumersAreCaughtUp() throws IOException {
     takeAll((RecordsStream) byTurns());
     assertTrue(parts.stream().allMatch(FileRegion.class::isInstance));
-    assertArrayEquals(stored, sent(), "the parts hold the file, when their stream does no more");
+    assertArrayEquals(stored, sent(), "the chunks keep the file open after the stream is released");
   }
 
   @Test
-  void byTurnsTooWhereTheyMustBeEncrypted() throws IOException {
+  void pacesBufferedChunksForTlsConnections() throws IOException {
     takeAll(((Streamable) byTurns()).stream());
     assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
     assertArrayEquals(stored, sent());
@@ -102,7 +102,7 @@ class BackfillTest {
   private void takeAll(RecordsStream stream) {
     for (int taken = 0; taken < 3; taken++) {
       stream.next(parts::add);
-      assertEquals(taken, parts.size(), "not before its turn");
+      assertEquals(taken, parts.size(), "no chunk is sent before the scheduler runs");
       loop.remove().run();
     }
     stream.release();

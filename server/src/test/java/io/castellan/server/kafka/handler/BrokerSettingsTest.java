@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Settings of brokers that others have left in ZooKeeper. */
+/** Tests altering broker configs, including values that other tools have stored in ZooKeeper. */
 final class BrokerSettingsTest {
   private final ClusterCalls calls = new ClusterCalls();
   private JoinedMember joined;
@@ -39,9 +39,9 @@ final class BrokerSettingsTest {
     calls.close();
   }
 
-  /** Tools up to 3.x read all that is set, and send it along with what they change. */
+  /** Tools up to Kafka 3.x read the whole config and send it back together with their change. */
   @Test
-  void aStoredReadOnlyKeyMayStayOrBeDeletedButNotBeSet() throws Exception {
+  void storedReadOnlyKeyCanBeKeptOrDeletedButNotChanged() throws Exception {
     store(Map.of("num.partitions", "16", "log.retention.ms", "never"));
 
     assertEquals("0 null", replace(Map.of("num.partitions", "16", "log.retention.ms", "7200000")));
@@ -56,7 +56,7 @@ final class BrokerSettingsTest {
   }
 
   @Test
-  void keysWithoutEffectAreStoredAfterApachesValidation() throws Exception {
+  void validatesAndStoresKeysThatHaveNoEffect() throws Exception {
     assertEquals("0 null", alter("num.io.threads", 0, "16"));
     assertEquals(Map.of("num.io.threads", "16"), stored());
     assertEquals("0 null", alter("listener.name.plaintext.num.network.threads", 0, "4"));
@@ -72,7 +72,7 @@ final class BrokerSettingsTest {
   }
 
   @Test
-  void aValueMayStandInAFileAndIsKeptAsItWasSet(@TempDir Path files) throws Exception {
+  void storesConfigProviderReferenceUnresolved(@TempDir Path files) throws Exception {
     Path file = Files.writeString(files.resolve("values"), "days=7200000\nnever=x");
     Map<String, String> settings =
         fetched("file", "FileConfigProvider", "log.retention.ms", "${file:" + file + ":days}");
@@ -88,9 +88,9 @@ final class BrokerSettingsTest {
     assertEquals(settings, stored());
   }
 
-  /** Whoever may change settings need not be one who may read files. */
+  /** A client that may alter configs is not necessarily allowed to read the broker's files. */
   @Test
-  void noRefusalTellsWhatStandsInAFile(@TempDir Path files) throws Exception {
+  void errorMessagesDoNotRevealFileContents(@TempDir Path files) throws Exception {
     Files.writeString(files.resolve("key"), "PRIVATE KEY, of this broker");
     Map<String, String> settings =
         fetched(
@@ -106,7 +106,10 @@ final class BrokerSettingsTest {
         replace(settings));
   }
 
-  /** A setting whose value stands elsewhere, with the provider that fetches it. */
+  /**
+   * Returns a config whose value is a config provider reference, together with that provider's
+   * config.
+   */
   private static Map<String, String> fetched(
       String provider, String type, String key, String reference) {
     String prefix = "config.providers";

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Answers as clients see them; the words were taken from a stock 3.9.2 broker. */
+/**
+ * Tests the cluster metadata APIs as clients see them. The expected messages are those of Apache
+ * Kafka 3.9.2.
+ */
 final class ClusterApisTest {
   private static final byte TOPIC = ConfigResources.TOPIC;
   private static final byte BROKER = ConfigResources.BROKER;
@@ -60,7 +63,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void createsATopicAndShowsIt() throws Exception {
+  void createdTopicAppearsInMetadata() throws Exception {
     CreateTopics.Response created = create(7, topic("t", 2, 1), false);
     var made = created.topics().get(0);
     assertEquals(ErrorCode.NONE.code(), made.errorCode());
@@ -88,7 +91,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void refusesTopicsInStocksWords() throws Exception {
+  void rejectsInvalidTopicsWithApacheKafkaMessages() throws Exception {
     create(7, topic("t", 1, 1), false);
     create(7, topic("a.b", 1, 1), false);
     refused(ErrorCode.TOPIC_ALREADY_EXISTS, "Topic 't' already exists.", topic("t", 1, 1));
@@ -152,7 +155,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void onlyChecksWhenAskedTo() throws Exception {
+  void validateOnlyDoesNotCreateTopic() throws Exception {
     assertEquals(
         ErrorCode.NONE.code(), create(7, topic("v", 3, -1), true).topics().get(0).errorCode());
     assertEquals(1, create(7, topic("w", -1, -1), false).topics().get(0).numPartitions());
@@ -160,7 +163,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void saysWhatIsNotReadyInTime() throws Exception {
+  void createTopicsTimesOutIfPartitionsGetNoLeader() throws Exception {
     CreateTopics.Response response =
         call(
             ApiKey.CREATE_TOPICS,
@@ -170,7 +173,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void deletesByNameAndById() throws Exception {
+  void deletesTopicsByNameAndById() throws Exception {
     create(7, topic("t", 1, 1), false);
     Uuid id = create(7, topic("u", 1, 1), false).topics().get(0).topicId();
     assertEquals(
@@ -230,7 +233,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void createsWhatClientsAskFor() throws Exception {
+  void metadataRequestAutoCreatesTopic() throws Exception {
     Metadata.Response.Topic first = metadata(12, List.of(named("auto")), true).topics().get(0);
     assertEquals(ErrorCode.LEADER_NOT_AVAILABLE.code(), first.errorCode());
     joined.shows(now -> now.topic("auto") != null);
@@ -252,7 +255,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void findsTheCoordinatorOfAGroup() throws Exception {
+  void findsGroupCoordinator() throws Exception {
     FindCoordinator.Response first = coordinator(3, (byte) 0);
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE.code(), first.errorCode());
     assertEquals(-1, first.nodeId());
@@ -280,7 +283,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void altersAndDescribesSettings() throws Exception {
+  void altersAndDescribesTopicConfigs() throws Exception {
     create(7, topic("t", 1, 1), false);
     altered(ErrorCode.NONE, "", op("retention.ms", 0, "1000"));
     altered(ErrorCode.NONE, "", op("cleanup.policy", 2, "compact"));
@@ -333,7 +336,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void altersOnlyWhatThereIs() throws Exception {
+  void rejectsConfigChangesForUnknownOrInvalidResources() throws Exception {
     IncrementalAlterConfigs.Response response =
         call(
             ApiKey.INCREMENTAL_ALTER_CONFIGS,
@@ -361,9 +364,9 @@ final class ClusterApisTest {
         response.responses().stream().map(r -> r.errorCode() + " " + r.errorMessage()).toList());
   }
 
-  /** As tools do that ask for all topics; the event loop serves others meanwhile. */
+  /** Tools send such requests for all topics; they must not block the event loop. */
   @Test
-  void describesManyResourcesAside() throws Exception {
+  void describesManyResourcesOnBulkExecutor() throws Exception {
     create(7, topic("t", 1, 1), false);
     var one = new DescribeConfigs.Request.Resource(TOPIC, "t", null);
     for (int count : List.of(10, 1000)) {
@@ -379,7 +382,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void describesTheBrokerAndTheCluster() throws Exception {
+  void describesBrokerConfigAndCluster() throws Exception {
     DescribeConfigs.Response response =
         call(
             ApiKey.DESCRIBE_CONFIGS,
@@ -402,7 +405,7 @@ final class ClusterApisTest {
     assertTrue(offsets.readOnly());
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code(), response.results().get(1).errorCode());
-    assertEquals(all, response.results().get(2).configs(), "no keys are all keys");
+    assertEquals(all, response.results().get(2).configs(), "an empty key list means all keys");
     DescribeCluster.Response cluster =
         call(ApiKey.DESCRIBE_CLUSTER, 2, new DescribeCluster.Request(true, (byte) 1, false));
     assertEquals(joined.member().image().clusterId(), cluster.clusterId());
@@ -414,7 +417,7 @@ final class ClusterApisTest {
   }
 
   @Test
-  void answersInEveryVersion() throws Exception {
+  void clusterApisRespondInEveryVersion() throws Exception {
     Uuid id = create(7, topic("t", 1, 1), false).topics().get(0).topicId();
     create(7, topic("__consumer_offsets", 1, 1), false);
     for (int v = 0; v <= ApiKey.METADATA.maxVersion(); v++) {
@@ -555,7 +558,7 @@ final class ClusterApisTest {
         ApiKey.FIND_COORDINATOR, version, new FindCoordinator.Request("g", keyType, List.of("g")));
   }
 
-  @SuppressWarnings("TypeParameterUnusedInFormals") // the response's type follows from the API
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the API determines the response type
   private <R extends Record> R call(ApiKey api, int version, Record request) throws Exception {
     return calls.call(api, version, request);
   }

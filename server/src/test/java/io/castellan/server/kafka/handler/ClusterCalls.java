@@ -40,16 +40,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Calls handlers as a connection does, and writes what they answer. */
+/** Calls request handlers as a connection would, and checks that their responses can be encoded. */
 final class ClusterCalls implements AutoCloseable {
   private static final short ONE_REPLICA = 1;
 
   final ApiTable table = new ApiTable();
 
-  /** Says what the caller may do. */
+  /** The authorizer for subsequent calls. */
   volatile Authorizer authorizer = Authorizer.OPEN;
 
-  /** The thread that gave the last answer. */
+  /** The name of the thread that sent the last response. */
   volatile String answeredBy = "";
 
   private final Codecs codecs = Codecs.interpreted();
@@ -59,10 +59,10 @@ final class ClusterCalls implements AutoCloseable {
   private @Nullable JoinedMember joined;
 
   /**
-   * A broker that has joined its cluster, and whose cluster APIs can be called from now on.
+   * Joins a broker to a cluster and registers its cluster API handlers.
    *
-   * @param properties beside what every broker needs
-   * @return it ends with this
+   * @param properties additional broker config
+   * @return the broker's cluster member, which is closed with this harness
    */
   JoinedMember join(Path dir, Map<String, String> properties) throws Exception {
     JoinedMember member = new JoinedMember(dir, properties);
@@ -111,13 +111,13 @@ final class ClusterCalls implements AutoCloseable {
     return new AlterConfigsResource(type, name, List.of(ops));
   }
 
-  /** What a version lacks must not be in an answer of that version. */
+  /** Fails if the response sets a field that its version lacks. */
   static <R extends Record> void writable(Handler<?, R> handler, int version, R response) {
     ByteBuf wire = Unpooled.buffer();
     Codecs.interpreted().of(handler.responseType(), version).write(response, wire);
   }
 
-  // The table's handler of an API takes that API's request and gives its response.
+  // The handler registered for an API has that API's request and response types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request) throws Exception {
     Handler<Q, R> handler = (Handler<Q, R>) requireNonNull(table.find(api)).handler();
@@ -141,7 +141,7 @@ final class ClusterCalls implements AutoCloseable {
 
           @Override
           public void none() {
-            answered.completeExceptionally(new AssertionError("no answer"));
+            answered.completeExceptionally(new AssertionError("the handler sent no response"));
           }
 
           @Override
@@ -180,7 +180,7 @@ final class ClusterCalls implements AutoCloseable {
         null);
   }
 
-  /** How many bytes a response has; what its version cannot say must not be said. */
+  /** Returns the encoded size of a response. Fails if it sets a field that its version lacks. */
   private <R extends Record> int written(Class<R> type, int version, R response) {
     ByteBuf buffer = Unpooled.buffer();
     try {

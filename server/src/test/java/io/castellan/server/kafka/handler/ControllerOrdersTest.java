@@ -15,14 +15,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may tell a broker what to do. */
+/** Tests the epoch checks of LeaderAndIsr, StopReplica and UpdateMetadata. */
 final class ControllerOrdersTest {
   private static final long ANY = -1;
 
   private final ClusterCalls calls = new ClusterCalls();
 
   @Test
-  void refusesFormerControllersAndWhatWasMeantForItsFormerLife(@TempDir Path dir) throws Exception {
+  void rejectsStaleControllerAndBrokerEpochs(@TempDir Path dir) throws Exception {
     try (calls;
         JoinedMember joined = new JoinedMember(dir, Map.of())) {
       ControllerOrders orders =
@@ -31,7 +31,7 @@ final class ControllerOrdersTest {
       calls.table.serve(new StopReplicaHandler(orders));
       calls.table.serve(new UpdateMetadataHandler(orders));
       long epoch = joined.member().brokerEpoch();
-      // It was elected itself, under epoch 1.
+      // This broker was elected controller with epoch 1.
       assertAnswers(ErrorCode.STALE_CONTROLLER_EPOCH, 0, epoch);
       assertAnswers(ErrorCode.STALE_BROKER_EPOCH, 5, epoch - 1);
       assertAnswers(ErrorCode.NONE, 5, epoch);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What somebody is told who may not do what he asks for. */
+/** Tests the responses to unauthorized requests. */
 final class DeniedCallsTest {
   private final ClusterCalls calls = new ClusterCalls();
 
@@ -40,7 +40,7 @@ final class DeniedCallsTest {
     calls.close();
   }
 
-  /** Lets everybody do the same few things to everything. */
+  /** Allows the same operations to every principal on every resource. */
   private record Allowing(Set<Operation> operations) implements Authorizer {
     @Override
     public boolean isConfigured() {
@@ -65,9 +65,9 @@ final class DeniedCallsTest {
     }
   }
 
-  /** Else operators look for a lost topic where a rule is missing. */
+  /** An unknown topic error would make operators look for a lost topic instead of a missing ACL. */
   @Test
-  void aTopicIdIsNoSecretButTheNameBehindItIs() throws Exception {
+  void unauthorizedTopicIdGetsAuthorizationErrorWithoutName() throws Exception {
     CreateTopics.Response created =
         calls.call(
             ApiKey.CREATE_TOPICS,
@@ -92,7 +92,7 @@ final class DeniedCallsTest {
   }
 
   @Test
-  void whoMayNotSeeTheClusterIsToldOfNoRights() throws Exception {
+  void clusterAuthorizedOperationsAreEmptyWithoutDescribe() throws Exception {
     calls.authorizer = new Allowing(Set.of(Operation.CREATE));
     assertEquals(Set.of(0), rightsInCluster());
     calls.authorizer = new Allowing(Set.of(Operation.CREATE, Operation.DESCRIBE));
@@ -101,7 +101,7 @@ final class DeniedCallsTest {
         rightsInCluster());
   }
 
-  /** As both APIs tell them that do. */
+  /** Returns the authorized cluster operations reported by DescribeCluster and by Metadata. */
   private Set<Integer> rightsInCluster() throws Exception {
     DescribeCluster.Response cluster =
         calls.call(ApiKey.DESCRIBE_CLUSTER, 2, new DescribeCluster.Request(true, (byte) 1, false));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pages begin and end where those of a stock 4.4.0 broker do. */
+/** Tests that page boundaries match those of an Apache Kafka 4.4.0 broker. */
 final class DescribeTopicPartitionsHandlerTest {
   private final ClusterCalls calls = new ClusterCalls();
 
@@ -39,19 +39,19 @@ final class DescribeTopicPartitionsHandlerTest {
   }
 
   @Test
-  void tellsAllTopicsInPages() throws Exception {
+  void paginatesAllTopics() throws Exception {
     assertEquals("a0 a1 b0 | b1 b2 c0", pages(3));
     assertEquals("a0 a1 | b0 b1 | b2 c0", pages(2));
     assertEquals("a0 | a1 | b0 | b1 | b2 | c0", pages(0));
   }
 
   @Test
-  void tellsNoMoreThanItsOwnLimit() throws Exception {
+  void capsPageSizeAtBrokerLimit() throws Exception {
     assertEquals("a0 a1 b0 b1 b2 | c0", pages(2000));
   }
 
   @Test
-  void tellsWhatIsWrongWithAName() throws Exception {
+  void reportsInvalidAndUnknownTopicNames() throws Exception {
     List<Response.Topic> told = describe(9, null, "c", "no", "a b", "c").topics();
     assertEquals(List.of("a b", "c", "no"), told.stream().map(Response.Topic::name).toList());
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION.code(), told.get(0).errorCode());
@@ -63,14 +63,14 @@ final class DescribeTopicPartitionsHandlerTest {
   }
 
   @Test
-  void refusesCursorsThatAreNoPlaceInWhatIsAskedFor() throws Exception {
+  void rejectsCursorOutsideRequestedTopics() throws Exception {
     for (Request.Cursor odd : List.of(new Request.Cursor("b", 0), new Request.Cursor("a", -1))) {
       Response refused = describe(9, odd, "a");
       assertEquals(ErrorCode.INVALID_REQUEST.code(), refused.topics().get(0).errorCode());
     }
   }
 
-  /** All partitions, page by page. */
+  /** Returns all partitions, with a bar between pages. */
   private String pages(int limit) throws Exception {
     StringJoiner pages = new StringJoiner(" | ");
     Request.Cursor cursor = null;

@@ -24,14 +24,14 @@ class HeartbeatFormTest {
   }
 
   @Test
-  void refusesASubscriptionThatIsNoRecord() {
+  void rejectsOversizedConsumerGroupSubscription() {
     assertNull(HeartbeatForm.complain(join(List.of("t")), 1));
     assertNotNull(
         HeartbeatForm.complain(join(Collections.nCopies(20_000, "a-long-topic-name")), 1));
   }
 
   @Test
-  void refusesWhatAShareMemberReadsIfItIsNoRecord() {
+  void rejectsOversizedShareGroupSubscription() {
     assertNull(ShareGroupHeartbeatHandler.complain(share(List.of("t"))));
     assertNotNull(
         ShareGroupHeartbeatHandler.complain(
@@ -43,7 +43,7 @@ class HeartbeatFormTest {
   }
 
   @Test
-  void refusesATopologyThatIsNoRecord() throws Refusal {
+  void rejectsOversizedStreamsTopology() throws Refusal {
     StreamsHeartbeatRules.checkSize(streams(1));
     assertEquals(
         ErrorCode.STREAMS_INVALID_TOPOLOGY,

@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The processor time that an answer to Metadata takes in a cluster of ten thousand partitions, made
- * anew and as it is kept. A program, not a test.
+ * Measures the CPU time to encode a Metadata response for a cluster of 10,000 partitions, with and
+ * without the cache. It is a standalone program, not a test.
  */
 final class MetadataBenchmark {
   private static final int PARTITIONS = 10_000;
@@ -41,15 +41,15 @@ final class MetadataBenchmark {
 
   public static void main(String[] args) {
     System.out.printf(
-        "%-44s %10s %10s%n", PARTITIONS + " partitions, µs an answer", "anew", "kept");
+        "%-44s %10s %10s%n", PARTITIONS + " partitions, µs per response", "uncached", "cached");
     for (int topics : new int[] {100, 1000, 10_000}) {
       ClusterImage now = image(topics);
       WrittenTopics written = new WrittenTopics();
       MetadataView view = new MetadataView(now, "PLAINTEXT", VERSION);
-      print("all of " + topics + " topics", () -> written.all(view));
+      print("all " + topics + " topics", () -> written.all(view));
       List<Record> all = new ArrayList<>(now.topics().values());
-      print("all by their names", () -> written.some(view, all));
-      print("one of them", () -> written.some(view, all.subList(0, 1)));
+      print("all topics by name", () -> written.some(view, all));
+      print("one topic", () -> written.some(view, all.subList(0, 1)));
     }
   }
 

@@ -21,7 +21,7 @@ class MetadataNewsTest {
   private ClusterImage image = ClusterImage.empty("cluster");
 
   @Test
-  void keepsWhatIsNotMentioned() {
+  void keepsPartitionsAbsentFromRequest() {
     tell(ID, state(0, 1), state(1, 2));
     tell(ID, state(1, 3));
 
@@ -33,7 +33,7 @@ class MetadataNewsTest {
   }
 
   @Test
-  void tellsFailedDirectoriesFromDeadBrokers() {
+  void distinguishesFailedLogDirFromDeadBroker() {
     tell(
         ID,
         new UpdateMetadata.Request.PartitionState(
@@ -44,7 +44,7 @@ class MetadataNewsTest {
   }
 
   @Test
-  void aTopicGoesWithItsLastPartition() {
+  void removesTopicWithItsLastPartition() {
     tell(ID, state(0, 1), state(1, 2));
     tell(ID, state(0, DELETED));
     assertEquals("1->2", leaders());
@@ -54,7 +54,7 @@ class MetadataNewsTest {
   }
 
   @Test
-  void aTopicOfTheSameNameInheritsNothing() {
+  void recreatedTopicKeepsNoOldPartitions() {
     tell(ID, state(0, 1), state(1, 2));
     tell(new Uuid(7, 7), state(0, 3));
     assertEquals("0->3", leaders());

@@ -22,7 +22,7 @@ class PatternSearchTest {
         tasks::add, requireNonNull(ClientPattern.compile(regex)), Function.identity());
   }
 
-  /** How many turns it took. */
+  /** Runs the queued tasks and returns how many there were. */
   private int run() {
     int turns = 0;
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
@@ -33,7 +33,7 @@ class PatternSearchTest {
   }
 
   @Test
-  void whatMatchesIsFoundInOrderAndNotByWhoeverAsks() {
+  void findsMatchesInOrderOnExecutor() {
     search("a.*")
         .search(List.of("b", "ab", "ba", "a"), outcome::addAll, () -> outcome.add("given up"));
     assertEquals(List.of(), outcome);
@@ -42,7 +42,7 @@ class PatternSearchTest {
   }
 
   @Test
-  void anExpensiveExpressionGivesOthersTheirTurnAndIsGivenUp() {
+  void expensiveRegexYieldsAndTimesOut() {
     List<String> ids = Collections.nCopies(1_000_000, "a".repeat(200));
     search("(a{0,30}b?){30}c")
         .search(ids, found -> outcome.add("found"), () -> outcome.add("given up"));

@@ -47,7 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member fetches from several partitions, and others of its group are quicker or slower. */
+/**
+ * Tests a share group member that fetches several partitions while other members compete for the
+ * records.
+ */
 class ShareFetchHandlerTest {
   private static final String GROUP = "g";
   private static final byte RELEASE = 2;
@@ -61,7 +64,7 @@ class ShareFetchHandlerTest {
   private ShareLeaders leaders;
   private ShareFetchHandler handler;
 
-  /** The coordinator of the second partition's state takes its time. */
+  /** Delays reading the state of the second partition. */
   private final class SlowState extends FreshState {
     @Override
     public void read(
@@ -74,7 +77,7 @@ class ShareFetchHandlerTest {
     }
   }
 
-  /** No partition is elsewhere. */
+  /** A cluster without other partitions. */
   private static final class NothingElse implements ClusterLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {
@@ -128,7 +131,7 @@ class ShareFetchHandlerTest {
     return new ShareKey(GROUP, LedPartitions.TOPIC_ID, partition);
   }
 
-  /** How many records of a partition a member gets that asks for nothing else. */
+  /** Acquires records from one partition for a member and returns their count. */
   private long fetch(String memberId, PartitionProxy partition) throws Exception {
     CompletableFuture<Long> count = new CompletableFuture<>();
     leaders.fetch(
@@ -155,12 +158,12 @@ class ShareFetchHandlerTest {
     assertEquals(ErrorCode.NONE, await(outcome));
   }
 
-  /** A member's first request, for both partitions. */
+  /** Sends a member's first ShareFetch, for both partitions. */
   private void request(EventLoop loop) {
     request(loop, 1, 1_000_000, 0, 1);
   }
 
-  /** A member's first request, which may wait for ten minutes. */
+  /** Sends a member's first ShareFetch, which may wait for ten minutes. */
   private void request(EventLoop loop, int minBytes, int maxBytes, int... partitions) {
     ShareFetch.Request request =
         new ShareFetch.Request(
@@ -192,7 +195,7 @@ class ShareFetchHandlerTest {
     loop.execute(() -> handler.handle(context, request, new Answers()));
   }
 
-  /** Gathers every answer, also those that a connection would ignore. */
+  /** Records every response, including duplicates that a connection would ignore. */
   private final class Answers implements Answer<ShareFetch.Response> {
     @Override
     public void send(ShareFetch.Response response) {
@@ -209,7 +212,7 @@ class ShareFetchHandlerTest {
 
     @Override
     public void none() {
-      throw new AssertionError("no answer");
+      throw new AssertionError("the handler sent no response");
     }
 
     @Override
@@ -238,7 +241,8 @@ class ShareFetchHandlerTest {
     "0, 0, 1000, 0",
     "0, -1, 1000, 0"
   })
-  void extremeByteLimits(int records, int minBytes, int maxBytes, int acquired) throws Exception {
+  void handlesExtremeByteLimitsLikeApacheKafka(
+      int records, int minBytes, int maxBytes, int acquired) throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
       LedPartitions.append(partition);
@@ -261,7 +265,7 @@ class ShareFetchHandlerTest {
   }
 
   @Test
-  void recordsThatComeBackWhileOtherPartitionsAreAskedAreNotTakenTwice() throws Exception {
+  void recordsReleasedDuringAcquisitionPassAreNotAcquiredTwice() throws Exception {
     PartitionProxy first = broker.lead(0, 1);
     PartitionProxy second = broker.lead(1, 1);
     LedPartitions.append(first);
@@ -271,24 +275,25 @@ class ShareFetchHandlerTest {
     request(loop);
     Runnable secondIsRead = heldBack.poll(60, TimeUnit.SECONDS);
 
-    // The first partition had nothing for the slow member, and wakes it now.
+    // The first partition had no records for the slow member; the release now wakes its request.
     say("quick", first, List.of(new Acknowledgement(0, 0, List.of(RELEASE))));
     settle(loop, first);
     secondIsRead.run();
 
-    ShareFetch.Response answer = answers.poll(60, TimeUnit.SECONDS);
+    ShareFetch.Response response = answers.poll(60, TimeUnit.SECONDS);
     settle(loop, first);
     assertEquals(0, answers.size());
     assertEquals(
         List.of(0, 1),
-        answer.responses().get(0).partitions().stream()
+        response.responses().get(0).partitions().stream()
             .map(one -> one.acquiredRecords().size())
             .sorted()
             .toList());
-    assertEquals(1, fetch("quick", first)); // nobody has it who was not told
+    // the record was not acquired without being sent
+    assertEquals(1, fetch("quick", first));
   }
 
-  /** Until lane and event loop have done what was on its way between them. */
+  /** Waits until the lane and the event loop have run the tasks in flight between them. */
   private void settle(EventLoop loop, PartitionProxy partition) throws Exception {
     for (int i = 0; i < 4; i++) {
       say("quick", partition, List.of());

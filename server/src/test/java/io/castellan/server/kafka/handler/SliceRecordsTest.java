@@ -30,11 +30,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which records leave from memory, and which from their file. */
+/**
+ * Tests when records are copied into the response buffer and when they are sent from their file.
+ */
 class SliceRecordsTest {
   private static final short VERSION = 9;
 
-  /** As when direct memory is used up. */
+  /** Simulates exhausted direct memory. */
   private static final class Exhausted extends AbstractByteBufAllocator {
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
@@ -99,14 +101,16 @@ class SliceRecordsTest {
   }
 
   @Test
-  void aFewLeaveTogetherWithTheirAnswer() throws Exception {
+  void copiesSmallPayloadsIntoResponseBuffer() throws Exception {
     send(new SliceRecords(slice(1000)), new SliceRecords(slice(1000)));
     assertEquals(0, regions());
-    assertTrue(files.stream().noneMatch(FileChannel::isOpen), "they are not needed any more");
+    assertTrue(
+        files.stream().noneMatch(FileChannel::isOpen),
+        "the files are closed once the records are copied");
   }
 
   @Test
-  void aFewOfManyPartitionsTakeNoMemory() throws Exception {
+  void sendsFileRegionsWhenTotalExceedsCopyLimit() throws Exception {
     send(
         new SliceRecords(slice(20_000)),
         new SliceRecords(slice(20_000)),
@@ -115,14 +119,14 @@ class SliceRecordsTest {
   }
 
   @Test
-  void withoutMemoryForThemTheyLeaveFromTheirFile() throws Exception {
+  void fallsBackToFileRegionWhenOutOfMemory() throws Exception {
     Object part = new SliceRecords(slice(1000), new Exhausted()).transfer(1000);
     parts.add(part);
     assertInstanceOf(FileRegion.class, part);
   }
 
   @Test
-  void anAnswerThatCannotBeSentIsLetGoAsAWhole() throws Exception {
+  void releasesAllPayloadsWhenTransferFails() throws Exception {
     SliceRecords broken = new SliceRecords(slice(1000));
     RecordsPayload failing =
         new RecordsPayload() {

@@ -24,22 +24,22 @@ import org.junit.jupiter.api.Test;
 
 class SyncGroupHandlerTest {
 
-  /** A log that is still to be read. */
+  /** A coordinator log that has not been loaded yet. */
   private static final class UnreadLog implements ShardLog {
     @Override
     public void append(
         int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
-      throw new AssertionError("written to before it was read");
+      throw new AssertionError("unexpected append before the log was loaded");
     }
 
     @Override
     public ErrorCode read(int partition, long fromOffset, Isolation until, BatchSink sink) {
-      throw new AssertionError("not to be read");
+      throw new AssertionError("unexpected read");
     }
 
     @Override
     public void settle(int partition, Consumer<ErrorCode> whenSettled) {
-      throw new AssertionError("settled before it was read");
+      throw new AssertionError("unexpected call before the log was loaded");
     }
 
     @Override
@@ -48,9 +48,9 @@ class SyncGroupHandlerTest {
     }
   }
 
-  /** Java clients end with an exception when they are told of the loading here. */
+  /** Java clients throw an exception if SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. */
   @Test
-  void membersJoinAgainWhileTheCoordinatorLoads() throws Exception {
+  void returnsRebalanceInProgressWhileCoordinatorLoads() throws Exception {
     LaneGroup lanes =
         new LaneGroup(
             "shard",
@@ -67,7 +67,7 @@ class SyncGroupHandlerTest {
             lanes,
             load -> {},
             () -> {
-              throw new AssertionError("not to be made");
+              throw new AssertionError("unexpected shard creation");
             },
             log,
             ShardCheckpoints.none("topic", log),

@@ -30,12 +30,12 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What is kept is what would be written anew, whatever has changed since. */
+/** Tests that cached topic entries always equal freshly encoded ones. */
 final class WrittenTopicsTest {
   private static final List<String> LISTENERS = List.of("INSIDE", "OUTSIDE");
   private static final int TOPICS = 10;
 
-  /** Nobody records where each of a million numbers was written. */
+  /** An allocator without leak detection, which would record a stack trace for every write. */
   private static final ByteBufAllocator BUFFERS = new UnpooledByteBufAllocator(true, true);
 
   private final Codecs codecs = Codecs.interpreted();
@@ -43,14 +43,15 @@ final class WrittenTopicsTest {
   private ClusterImage now = ClusterImage.empty("c");
 
   @Test
-  void tellsWhatIsTrueNowInEveryVersionAndThroughEveryListener() {
+  void cachedBytesMatchUncachedForEveryVersionAndListener() {
     change(delta -> IntStream.range(0, TOPICS).forEach(i -> delta.putTopic(topic("t" + i, 20, 1))));
     change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS), broker(2, LISTENERS))));
-    change(delta -> delta.putTopic(topic("t7", 21, 2))); // others lead it, and it has grown
-    change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS)))); // one has died
+    // new leader and an added partition
+    change(delta -> delta.putTopic(topic("t7", 21, 2)));
+    change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS)))); // broker 2 has failed
     change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS), broker(2, List.of("INSIDE")))));
     change(delta -> delta.removeTopic("t8"));
-    change(delta -> delta.putTopic(topic("t8", 20, 1))); // made again
+    change(delta -> delta.putTopic(topic("t8", 20, 1))); // re-created
     change(delta -> IntStream.range(1, TOPICS).forEach(i -> delta.removeTopic("t" + i)));
     change(delta -> delta.putTopicConfig("t0", Map.of("retention.ms", "1")));
     change(delta -> delta.removeTopic("t0"));
@@ -65,7 +66,7 @@ final class WrittenTopicsTest {
         MetadataView view = new MetadataView(now, listener, version);
         List<Record> some = new ArrayList<>(now.topics().values());
         some.add(some.size() / 2, unknown());
-        // First what has changed, then what is kept of it.
+        // The first call encodes the changes, and the second reads them from the cache.
         assertArrayEquals(anew(version, written.all(view)), bytes(version, written.all(view)));
         assertArrayEquals(anew(version, written.all(view)), bytes(version, written.all(view)));
         assertArrayEquals(
@@ -75,7 +76,7 @@ final class WrittenTopicsTest {
   }
 
   @Test
-  void sendsOneBufferToAllAndReleasesItWhenItIsReplaced() {
+  void sharesOneBufferAndReleasesItWhenReplaced() {
     change(delta -> IntStream.range(0, TOPICS).forEach(i -> delta.putTopic(topic("t" + i, 20, 1))));
     ByteBuf first = shared();
     ByteBuf second = shared();
@@ -92,7 +93,7 @@ final class WrittenTopicsTest {
     third.release();
   }
 
-  /** The part of an answer in the newest version that is the same for everybody. */
+  /** Returns the shared buffer of a Metadata response in the latest version. */
   private ByteBuf shared() {
     List<Object> parts = parts(13, written.all(new MetadataView(now, "INSIDE", 13)));
     assertEquals(3, parts.size());
@@ -101,7 +102,7 @@ final class WrittenTopicsTest {
     return (ByteBuf) parts.get(1);
   }
 
-  /** The same topics as any other list, which knows nothing but the topics themselves. */
+  /** Encodes the topics from a plain list, which bypasses the cache. */
   private byte[] anew(int version, List<Topic> topics) {
     return bytes(version, new ArrayList<>(topics));
   }
