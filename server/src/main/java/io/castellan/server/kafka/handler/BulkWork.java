@@ -41,7 +41,7 @@ public final class BulkWork {
               try {
                 work.run();
               } catch (RuntimeException bug) {
-                log.error("Unexpected error in request handler request=[{}]", context, bug);
+                log.error("Unexpected error while handling request=[{}]", context, bug);
                 answer.close("unexpected error in the request handler");
               }
             });

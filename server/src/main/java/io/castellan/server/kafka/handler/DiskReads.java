@@ -28,7 +28,7 @@ final class DiskReads {
           try {
             response = work.get();
           } catch (RuntimeException bug) {
-            log.error("Unexpected error in request handler request=[{}]", context, bug);
+            log.error("Unexpected error while handling request=[{}]", context, bug);
             answer.close("unexpected error in the request handler");
             return;
           }

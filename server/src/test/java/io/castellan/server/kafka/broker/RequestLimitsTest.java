@@ -195,7 +195,11 @@ class RequestLimitsTest {
     assertEquals(
         List.of(),
         Files.readAllLines(log).stream()
-            .filter(line -> line.matches(".*(handler failed|cannot be written|OutOfMemoryError).*"))
+            .filter(
+                line ->
+                    line.matches(
+                        ".*(Unexpected error while handling|Failed to encode the"
+                            + " response|OutOfMemoryError).*"))
             .toList());
   }
 
