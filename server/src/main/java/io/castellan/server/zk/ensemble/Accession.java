@@ -7,17 +7,18 @@ import java.util.Set;
 import java.util.function.LongUnaryOperator;
 
 /**
- * How an elected server comes to lead (Zab 1.0, discovery and synchronisation): a quorum agrees on
- * an epoch, and then takes its history; whoever comes later gets both as well. Owned by the
- * ensemble lane.
+ * Takes an elected leader through Zab's discovery and synchronization phases: a quorum agrees on a
+ * new epoch and then syncs to the leader's history. Learners that connect later go through the same
+ * exchange. Owned by the ensemble lane.
  */
 final class Accession {
   /**
-   * How far a promise may be ahead of the leader's own: each epoch between them was agreed upon.
+   * Limit on how far a learner's acceptedEpoch may exceed the leader's. Each epoch in between must
+   * have been chosen by a quorum, so a larger gap is implausible.
    */
   private static final long MOST_EPOCHS_AHEAD = 1 << 20;
 
-  /** The last one that the upper half of a zxid has room for. */
+  /** Highest epoch that fits in the upper 32 bits of a non-negative zxid. */
   private static final long LAST_EPOCH = Integer.MAX_VALUE;
 
   private final Standing standing;
@@ -64,7 +65,10 @@ final class Accession {
     introduce(standing.serverId(), standing.acceptedEpoch(), nowMs, steps);
   }
 
-  /** What servers have said of the epoch whose history they have, -1 where they have not. */
+  /**
+   * Supplies what leader election knows about each voter: its currentEpoch (-1 if unknown) and
+   * whether it was recently LOOKING.
+   */
   void compareHistories(LongUnaryOperator epochs, Leading.Looked lately) {
     historyEpochs = epochs;
     looked = lately;
@@ -74,7 +78,6 @@ final class Accession {
     return phase;
   }
 
-  /** Whether the ensemble is established. */
   boolean isOver() {
     return phase == ZabPhase.BROADCAST;
   }
@@ -83,21 +86,24 @@ final class Accession {
     return phaseBeganMs;
   }
 
-  /** The epoch that the server leads, once that is known; else the one before. */
+  /**
+   * Returns the new epoch once a quorum has determined it, and the leader's previous acceptedEpoch
+   * until then.
+   */
   long epoch() {
     return agreement.epoch().orElse(standing.acceptedEpoch());
   }
 
-  /** Somebody wants to learn. */
+  /** Handles FOLLOWERINFO or OBSERVERINFO, the first packet from a learner. */
   void onIntroduction(
       long connection, PeerMessage.Introduction introduction, long nowMs, List<Step> steps) {
     if (learners.find(connection) != null) {
-      drop(connection, "it has introduced itself twice", steps);
+      drop(connection, "the learner sent FOLLOWERINFO or OBSERVERINFO twice", steps);
       return;
     }
     if (introduction.configVersion() > roster.active().version()) {
       String why =
-          "its configuration is newer, version "
+          "the learner has a newer config than the leader, version "
               + Zxid.hex(introduction.configVersion())
               + " (expected: <= "
               + Zxid.hex(roster.active().version())
@@ -107,14 +113,14 @@ final class Accession {
     }
     long mostEpoch = Math.min(standing.acceptedEpoch() + MOST_EPOCHS_AHEAD, LAST_EPOCH - 1);
     if (introduction.acceptedEpoch() > mostEpoch) {
-      String why = "it has promised epoch %d (expected: <= %d)";
+      String why = "the learner's acceptedEpoch %d is implausibly high (expected: <= %d)";
       drop(connection, why.formatted(introduction.acceptedEpoch(), mostEpoch), steps);
       return;
     }
     long serverId = introduction.serverId();
     Learner before = learners.findServer(serverId);
     if (before != null) {
-      drop(before.connection, "server " + serverId + " has connected anew", steps);
+      drop(before.connection, "server " + serverId + " reconnected", steps);
     }
     Learner learner = new Learner(connection, serverId, introduction.observer(), nowMs);
     learners.add(learner);
@@ -125,27 +131,29 @@ final class Accession {
         String why =
             "server "
                 + serverId
-                + " has the history of epoch "
+                + " has currentEpoch "
                 + historyEpochs.applyAsLong(serverId)
-                + ", and this ensemble has never been beyond "
+                + ", but this ensemble has only reached epoch "
                 + epoch()
-                + ": its data directory is another ensemble's, or the others have lost theirs";
+                + ": its data directory belongs to another ensemble, or the other servers have lost"
+                + " their data";
         drop(connection, why, steps);
         return;
       }
       boolean lately = looked.since(serverId, nowMs - settings.times().initMs());
       if (votes && lately && introduction.acceptedEpoch() > epoch()) {
-        // Cut off with somebody who wanted to lead, it has promised a later epoch, and will never
-        // follow in this one. Stock's leader goes on without it for good; a new epoch has them all.
-        // Anybody can say so here; who is a voter has also looked for a leader, and if it was not
-        // heard then it looks again.
+        // This voter accepted a later epoch while it was partitioned with another prospective
+        // leader, so it can never follow in this epoch. Apache ZooKeeper's leader continues without
+        // it permanently; stepping down starts a new epoch that includes it. Any connection can
+        // claim a later epoch, so the voter must also have been seen LOOKING recently. If its
+        // notification was missed, it will start another election.
         steps.add(
             new Step.Leave(
                 "server "
                     + serverId
-                    + " has promised epoch "
+                    + " has acceptedEpoch "
                     + introduction.acceptedEpoch()
-                    + ", later than "
+                    + ", which is later than the leader's epoch "
                     + epoch()));
         return;
       }
@@ -156,9 +164,10 @@ final class Accession {
   }
 
   /**
-   * Whether a server's history cannot be from here. Whoever has the history of an epoch was told it
-   * by a quorum that had promised that epoch; and a quorum that follows in this one has not. To let
-   * such a server vote on a new leader would be to lose everything: its history would win.
+   * Returns whether a server's history must come from another ensemble. A server only reaches a
+   * currentEpoch that a quorum has accepted, and the quorum that follows this leader has accepted
+   * no later one. Such a server's history would win the next election and replace all of this
+   * ensemble's data.
    */
   private boolean hasStrayHistory(long serverId) {
     if (!isOver() || historyEpochs.applyAsLong(serverId) <= epoch()) {
@@ -187,7 +196,7 @@ final class Accession {
 
   void onPromise(Learner learner, PeerMessage.EpochPromise promise, long nowMs, List<Step> steps) {
     if (learner.stage != Learner.Stage.INTRODUCED || agreement.epoch().isEmpty()) {
-      drop(learner.connection, "it promises an epoch out of turn", steps);
+      drop(learner.connection, "the learner sent an unexpected ACKEPOCH", steps);
       return;
     }
     boolean counts = promise.currentEpoch() != PeerMessage.EpochPromise.PROMISED_BEFORE;
@@ -209,8 +218,9 @@ final class Accession {
   private void synchronise(long nowMs, List<Step> steps) {
     phase = ZabPhase.SYNCHRONIZATION;
     phaseBeganMs = nowMs;
-    // Before anybody has the history: or another might have it in an epoch that this server, after
-    // a crash, has not, and leads once more.
+    // Persist currentEpoch before any learner is synced. Otherwise a learner could reach a
+    // currentEpoch that this server lacks after a crash, and this server could still become leader
+    // again.
     steps.add(new Step.WriteCurrentEpoch(epoch()));
     for (Learner learner : learners.at(Learner.Stage.PROMISED)) {
       histories.begin(learner, epoch(), steps);
@@ -219,7 +229,7 @@ final class Accession {
     establishIfSynced(nowMs, steps);
   }
 
-  /** The log on disk was searched for the last transaction of a learner. */
+  /** Handles the result of searching the transaction log for a learner's last zxid. */
   void onLogSearched(long connection, boolean found, List<Step> steps) {
     Learner learner = learners.find(connection);
     if (learner != null) {
@@ -227,7 +237,10 @@ final class Accession {
     }
   }
 
-  /** A learner has the history on stable storage; it says so once more when it begins to serve. */
+  /**
+   * Handles the ACK of NEWLEADER: the learner has fsynced the history. The learner repeats this ACK
+   * when it starts serving.
+   */
   void onHistoryTaken(Learner learner, long zxid, long nowMs, List<Step> steps) {
     if (learner.stage != Learner.Stage.SYNCING || Zxid.epoch(zxid) != epoch()) {
       return;
@@ -257,33 +270,33 @@ final class Accession {
       steps.add(new Step.Send(upToDate, new PeerMessage.UpToDate()));
     }
     if (!remains) {
-      steps.add(new Step.Leave("the configuration has another place for this server"));
+      steps.add(
+          new Step.Leave("the new config removes this server or changes its role or address"));
     }
   }
 
-  /** A learner gets on with its history; while one does that votes, a quorum is not late. */
+  /** Records sync progress. Progress by a voter restarts the timeout for forming a quorum. */
   void onMoved(Learner learner, long nowMs) {
     if (learner.stage == Learner.Stage.SYNCING && roster.votes(learner)) {
       movedMs = nowMs;
     }
   }
 
-  /** Why the server must give up, when it has taken too long; else nothing. */
+  /** Leaves the leader role if the current phase has not reached a quorum within its time limit. */
   void giveUpIfLate(long nowMs, List<Step> steps) {
     long limitMs = phase == ZabPhase.DISCOVERY ? settings.discoveryMs() : settings.times().initMs();
     if (!isOver() && nowMs - Math.max(phaseBeganMs, movedMs) > limitMs) {
       steps.add(
           new Step.Leave(
-              "no quorum within "
+              "timed out waiting for a quorum after "
                   + limitMs
-                  + " ms, heard from "
+                  + " ms, connected learners "
                   + learners.serverIds()
-                  + " in "
+                  + ", phase "
                   + phase));
     }
   }
 
-  /** A learner is gone. */
   void forget(long connection) {
     Learner gone = learners.remove(connection);
     if (gone != null) {
@@ -294,7 +307,7 @@ final class Accession {
     }
   }
 
-  /** A learner is sent away. */
+  /** Removes a learner and closes its connection. */
   void drop(long connection, String why, List<Step> steps) {
     forget(connection);
     steps.add(new Step.Drop(connection, why));

@@ -15,9 +15,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * What an established leader does with writes (Zab 1.0, broadcast): plans them in the order in
- * which they come, proposes them, and tells everybody what a quorum has on stable storage. Owned by
- * the ensemble lane.
+ * Zab's broadcast phase on an established leader: turns writes into transactions in arrival order,
+ * proposes them, and commits those that a quorum has fsynced. Owned by the ensemble lane.
  */
 final class Broadcast {
   private final ZnodeTree tree;
@@ -29,14 +28,16 @@ final class Broadcast {
   private final Proposals proposals;
   private final LearnerTable learners;
 
-  /** Those that wait for a sync, by the proposal after which they are told. */
+  /** Connections with a pending sync request, keyed by the zxid whose commit completes it. */
   private final Map<Long, List<Long>> syncsBehind = new HashMap<>();
 
   private PendingChanges pending;
   private long lastZxid;
 
   /**
-   * @param lastZxid the last transaction of the history that the leader begins with
+   * Creates the broadcast state for a new leader.
+   *
+   * @param lastZxid the last zxid of the leader's initial history
    */
   Broadcast(
       ZnodeTree tree,
@@ -60,30 +61,30 @@ final class Broadcast {
     this.lastZxid = lastZxid;
   }
 
-  /** Everything is applied to the tree, and planning begins with what it holds. */
+  /** Starts the broadcast phase. The whole history must already be applied to the tree. */
   void begin(long firstZxid) {
     pending = new PendingChanges(tree);
     lastZxid = firstZxid;
   }
 
-  /** The tree was replaced, while nothing was planned. */
+  /** Resets the pending changes after the tree was replaced. No proposal may be outstanding. */
   void onTreeReplaced() {
     pending = new PendingChanges(tree);
   }
 
-  /** The last transaction that was proposed. */
+  /** Returns the last proposed zxid. */
   long lastZxid() {
     return lastZxid;
   }
 
   /**
-   * Somebody's client wants something changed.
+   * Turns a client's write into a transaction and proposes it.
    *
-   * @param connection through which learner, or {@link SessionOwners#LOCAL}
+   * @param connection the learner that forwarded the request, or {@link SessionOwners#LOCAL}
    */
   void plan(long connection, WriteRequest request, long wallClockMs, long nowMs, List<Step> steps) {
     if (Zxid.counter(lastZxid) == Zxid.MAX_COUNTER) {
-      steps.add(new Step.Leave("the epoch's transactions are counted up, another must begin"));
+      steps.add(new Step.Leave("the zxid counter is exhausted, forcing a new epoch"));
       return;
     }
     if (request.op() == OpCode.CREATE_SESSION) {
@@ -102,10 +103,10 @@ final class Broadcast {
     }
   }
 
-  /** A voter has transactions on stable storage. */
+  /** Handles a voter's ACK of all proposals up to {@code zxid}. */
   void onAck(long serverId, long zxid, long nowMs, List<Step> steps) {
     if (roster.hasResigned()) {
-      return; // what is left is for the successor to commit
+      return; // the next leader commits the remaining proposals
     }
     List<PlannedTxn> committed = proposals.onAck(serverId, zxid);
     while (!committed.isEmpty()) {
@@ -113,7 +114,8 @@ final class Broadcast {
       PlannedTxn last = committed.get(committed.size() - 1);
       committed =
           LearnerRoster.isReconfig(last.txn()) && !roster.hasResigned()
-              ? proposals.takeCommitted() // which may be more than before, by the new quorum
+              // the new quorum may already have acknowledged more
+              ? proposals.takeCommitted()
               : List.of();
     }
   }
@@ -122,8 +124,8 @@ final class Broadcast {
     List<PlannedTxn> applied = new ArrayList<>(committed.size());
     for (PlannedTxn txn : committed) {
       if (LearnerRoster.isReconfig(txn.txn()) && !applied.isEmpty()) {
-        // Followers hear of these now, and their clients go on; this server must not know less
-        // until the new configuration is on its disk.
+        // Followers receive these commits now and their clients proceed, so the leader must apply
+        // them without waiting for the new config to be written.
         steps.add(new Step.Commit(applied));
         applied = new ArrayList<>();
       }
@@ -131,7 +133,7 @@ final class Broadcast {
       tellCommitted(txn, nowMs, steps);
       List<Long> waiting = syncsBehind.remove(txn.zxid());
       if (waiting != null) {
-        // This server's own clients have asked for a sync between two writes, and hear in order.
+        // A local client's sync lies between two writes, and its responses must stay in order.
         steps.add(new Step.Commit(applied));
         applied = new ArrayList<>();
         waiting.forEach(connection -> tellSynced(connection, steps));
@@ -160,7 +162,9 @@ final class Broadcast {
     }
   }
 
-  /** Somebody's client wants to see all that is committed by now. */
+  /**
+   * Handles a client's sync request, which completes once all outstanding proposals are committed.
+   */
   void sync(long connection, List<Step> steps) {
     if (proposals.count() == 0) {
       tellSynced(connection, steps);
@@ -169,7 +173,6 @@ final class Broadcast {
     }
   }
 
-  /** How many wait to be told so. */
   int pendingSyncs() {
     int count = 0;
     for (List<Long> waiting : syncsBehind.values()) {
@@ -187,7 +190,7 @@ final class Broadcast {
   }
 
   /**
-   * A client has come with a session.
+   * Revalidates the session of a reconnecting client and records its new owner.
    *
    * @return whether the session is alive
    */
@@ -199,7 +202,10 @@ final class Broadcast {
     return alive;
   }
 
-  /** What was logged and not committed stays, as it does on every server (Zab 1.0, phase 0). */
+  /**
+   * Applies the proposals that are logged but not committed, as every server does before an
+   * election (Zab 1.0, phase 0).
+   */
   List<Step> end() {
     List<PlannedTxn> left = proposals.drain();
     left.forEach(txn -> committedLog.add(txn.txn()));

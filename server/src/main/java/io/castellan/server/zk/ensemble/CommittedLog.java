@@ -7,8 +7,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The last transactions that were committed, for learners that lack only a few. Owned by the
- * ensemble lane; outlives the roles, for a follower may have to lead.
+ * The most recently committed transactions, kept in memory to sync learners with a DIFF. It
+ * outlives role changes because a follower may become leader. Owned by the ensemble lane.
  */
 public final class CommittedLog {
   private final int maxCount;
@@ -17,13 +17,15 @@ public final class CommittedLog {
   private long forgottenZxid;
 
   /**
-   * @param maxCount how many it keeps ({@code zookeeper.commitLogCount})
+   * Creates an empty log.
+   *
+   * @param maxCount the number of transactions to retain ({@code zookeeper.commitLogCount})
    */
   public CommittedLog(int maxCount) {
     this.maxCount = maxCount;
   }
 
-  /** The next one in order. */
+  /** Appends a transaction. Transactions must be added in zxid order. */
   public void add(LoggedTxn txn) {
     txns.add(txn);
     addedZxid = txn.zxid();
@@ -32,7 +34,7 @@ public final class CommittedLog {
     }
   }
 
-  /** Forgets all: the history goes another way. */
+  /** Discards all transactions, for use when a TRUNC or SNAP replaces the history. */
   public void clear() {
     txns.clear();
     addedZxid = 0;
@@ -40,34 +42,33 @@ public final class CommittedLog {
   }
 
   /**
-   * The last transaction that is committed, when a tree ends with another: that is behind, while
-   * what applies the rest to it waits for the disk.
+   * Returns the last committed zxid. It is ahead of {@code treeZxid} while the steps that apply
+   * transactions wait for the disk.
    */
   long committedZxid(long treeZxid) {
     return Math.max(treeZxid, addedZxid);
   }
 
-  /** Whether everything is here that was committed after a transaction. */
+  /** Returns whether no transaction after {@code zxid} has been evicted. */
   boolean hasAllAfter(long zxid) {
     return forgottenZxid <= zxid;
   }
 
-  /** Whether there are none. */
   boolean isEmpty() {
     return txns.isEmpty();
   }
 
-  /** The oldest one's zxid; there must be one. */
+  /** Returns the oldest retained zxid. The log must not be empty. */
   long firstZxid() {
     return txns.element().zxid();
   }
 
-  /** The newest one's zxid; there must be one. */
+  /** Returns the newest retained zxid. The log must not be empty. */
   long lastZxid() {
     return txns.getLast().zxid();
   }
 
-  /** Those from a zxid on, oldest first. */
+  /** Returns the transactions at or after {@code zxid}, oldest first. */
   List<LoggedTxn> from(long zxid) {
     List<LoggedTxn> later = new ArrayList<>();
     for (LoggedTxn txn : txns) {
@@ -78,7 +79,7 @@ public final class CommittedLog {
     return later;
   }
 
-  /** The last one before a zxid, -1 if there is none. */
+  /** Returns the highest retained zxid below {@code zxid}, or -1 if there is none. */
   long lastBefore(long zxid) {
     long last = -1;
     for (LoggedTxn txn : txns) {

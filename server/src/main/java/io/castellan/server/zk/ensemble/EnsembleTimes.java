@@ -1,24 +1,25 @@
 package io.castellan.server.zk.ensemble;
 
 /**
- * How long the servers of an ensemble wait for one another.
+ * The timeouts between the servers of an ensemble.
  *
  * @param tickMs {@code tickTime}
- * @param initLimit ticks until a learner has the leader's history, and until a leader has a quorum
- * @param syncLimit ticks for which a leader and a learner may not hear from each other
+ * @param initLimit ticks allowed for a learner to sync with the leader, and for a leader to form a
+ *     quorum
+ * @param syncLimit ticks of silence allowed between a leader and a learner
  */
 public record EnsembleTimes(int tickMs, int initLimit, int syncLimit) {
-  /** {@code initLimit} in milliseconds. */
+  /** Returns {@code initLimit} in milliseconds. */
   public long initMs() {
     return (long) tickMs * initLimit;
   }
 
-  /** {@code syncLimit} in milliseconds. */
+  /** Returns {@code syncLimit} in milliseconds. */
   public long syncMs() {
     return (long) tickMs * syncLimit;
   }
 
-  /** How often {@link Role#onTick} is due: twice a tick. */
+  /** Returns the interval between calls to {@link Role#onTick}, which is half a tick. */
   public long heartbeatMs() {
     return Math.max(1, tickMs / 2);
   }

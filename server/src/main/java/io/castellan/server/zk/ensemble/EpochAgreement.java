@@ -6,8 +6,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * How a leader comes by its epoch (Zab 1.0, discovery): one that is higher than any that a quorum
- * has promised to another leader, and that a quorum then promises to this one.
+ * Chooses a new leader's epoch (Zab 1.0, discovery): one more than the highest acceptedEpoch in a
+ * quorum. A quorum must then confirm it with ACKEPOCH.
  */
 final class EpochAgreement {
   private final Electorate electorate;
@@ -20,19 +20,19 @@ final class EpochAgreement {
     this.electorate = electorate;
   }
 
-  /** The epoch, once a quorum was heard. */
+  /** Returns the new epoch, or empty until a quorum has reported its acceptedEpoch. */
   OptionalLong epoch() {
     return epoch < 0 ? OptionalLong.empty() : OptionalLong.of(epoch);
   }
 
   /**
-   * A server says which epoch it has promised.
+   * Records a server's acceptedEpoch.
    *
-   * @return whether the epoch is known by this
+   * @return whether this call determined the new epoch
    */
   boolean onIntroduction(long serverId, long acceptedEpoch) {
     if (epoch >= 0) {
-      return false; // whoever comes late gets the same
+      return false; // late learners get the epoch that was already chosen
     }
     highestAccepted = Math.max(highestAccepted, acceptedEpoch);
     heard.add(serverId);
@@ -44,16 +44,15 @@ final class EpochAgreement {
   }
 
   /**
-   * A server has promised the epoch, and is not ahead of the leader.
+   * Records an ACKEPOCH from a server that is not ahead of the leader.
    *
-   * @return whether a quorum has promised it by now
+   * @return whether a quorum has now acknowledged the epoch
    */
   boolean onPromise(long serverId) {
     promised.add(serverId);
     return isPromised();
   }
 
-  /** Whether a quorum has promised the epoch. */
   boolean isPromised() {
     return electorate.isQuorum(promised);
   }

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.ensemble;
 
 /**
- * Whether this server has the history of another ensemble, as when the data directory of one was
- * put in the place of another's. A leader that tells it of an epoch before that of its history may
- * also be one whose quorum has gone on without it, and that has not noticed yet: so a server
- * believes it after a time that no such leader lasts. Owned by the ensemble lane.
+ * Detects that this server's data belongs to another ensemble, for example after a data directory
+ * was swapped. The symptom is a leader whose epoch is lower than this server's currentEpoch. A
+ * deposed leader that has not yet noticed shows the same symptom, so it must persist for longer
+ * than such a leader can last. Owned by the ensemble lane.
  */
 public final class Estrangement {
   private final long limitMs;
@@ -12,15 +12,14 @@ public final class Estrangement {
   private long lastMs;
   private boolean told;
 
-  /** Of a member of an ensemble with these times. */
   public Estrangement(EnsembleTimes times) {
     this.limitMs = times.initMs() + times.syncMs();
   }
 
   /**
-   * A leader has told an epoch before that of this server's history.
+   * Records that a leader proposed an epoch lower than this server's currentEpoch.
    *
-   * @return whether that is certain by now
+   * @return whether the symptom has lasted long enough to be conclusive
    */
   public boolean onTold(long nowMs) {
     if (!told || nowMs - lastMs > limitMs) {
@@ -31,7 +30,7 @@ public final class Estrangement {
     return nowMs - sinceMs > limitMs;
   }
 
-  /** This server has a leader. */
+  /** Clears the suspicion once this server has joined a leader. */
   public void end() {
     told = false;
   }

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with a vote that has a leader: logs what is proposed, says so once it is on stable
- * storage, and applies what is committed. Owned by the ensemble lane.
+ * The follower role: logs proposals, acknowledges them once they are fsynced, and applies commits.
+ * Owned by the ensemble lane.
  */
 public final class Following implements Role {
   private final EnsembleTimes times;
@@ -22,13 +22,13 @@ public final class Following implements Role {
   private final LearnerRoster config;
   private final CommittedLog committedLog;
 
-  /** Logged or being logged, and not known to be committed, in order. */
+  /** Proposals that are logged or being logged but not yet committed, in zxid order. */
   private final Deque<LoggedTxn> pending = new ArrayDeque<>();
 
   /**
-   * Logged or being logged, and not acknowledged. One may be committed before it is forced here,
-   * for others have it: a stock leader wants its acknowledgement all the same, and after {@code
-   * syncLimit} without it gives the follower up.
+   * Proposals that are logged or being logged but not yet acknowledged. Other servers may commit a
+   * proposal before it is fsynced here. An Apache ZooKeeper leader still expects the ACK and drops
+   * the follower after {@code syncLimit} without it.
    */
   private final Deque<Long> unacknowledged = new ArrayDeque<>();
 
@@ -36,9 +36,9 @@ public final class Following implements Role {
   private long lastZxid;
 
   /**
-   * @param rules of this server's tree
-   * @param config what it makes of the leader's configurations
-   * @param clients tells of this server's clients
+   * Creates the role.
+   *
+   * @param clients supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public Following(
@@ -56,12 +56,12 @@ public final class Following implements Role {
     this.committedLog = committedLog;
   }
 
-  /** From now on this server leads observers, for its leader. */
+  /** Makes this follower accept observers on behalf of its leader. */
   public void leadObservers(ZnodeTree tree) {
     master = new ObserverMaster(times, config::text, tree, committedLog);
   }
 
-  /** The observers that it leads for its leader. */
+  /** Returns the connected observers, or null if this follower is not an observer master. */
   @Override
   public @Nullable LearnerTable learners() {
     return master == null ? null : master.observers();
@@ -77,7 +77,7 @@ public final class Following implements Role {
     return all;
   }
 
-  /** The connection to the leader stands. */
+  /** Starts discovery once the connection to the leader is open. */
   public List<Step> begin() {
     return sync.begin();
   }
@@ -86,7 +86,7 @@ public final class Following implements Role {
   public List<Step> onMessage(long connection, PeerMessage message, long nowMs, long wallClockMs) {
     if (connection != LEADER) {
       return master == null || !sync.isUpToDate()
-          ? List.of(new Step.Drop(connection, "this server does not lead it"))
+          ? List.of(new Step.Drop(connection, "this follower is not accepting observers"))
           : master.onMessage(connection, message, sync.epoch(), nowMs);
     }
     link.onHeard(nowMs);
@@ -128,7 +128,8 @@ public final class Following implements Role {
       return List.of(new Step.Log(txn));
     }
     List<Step> steps = new ArrayList<>();
-    config.onProposal(txn, steps); // it is kept before the log has it, and so before the answer
+    // the config is persisted before the proposal is logged and acknowledged
+    config.onProposal(txn, steps);
     steps.add(new Step.Log(txn));
     return steps;
   }
@@ -137,7 +138,7 @@ public final class Following implements Role {
     LoggedTxn first = pending.poll();
     if (first == null || first.zxid() != zxid) {
       return leave(
-          "is committed before " + (first == null ? "it was proposed" : Zxid.hex(first.zxid())),
+          "was committed before " + (first == null ? "it was proposed" : Zxid.hex(first.zxid())),
           zxid);
     }
     committedLog.add(first);
@@ -160,15 +161,17 @@ public final class Following implements Role {
     }
     List<Step> steps = new ArrayList<>();
     master.onCommitted(committed, steps);
-    steps.addAll(applied); // after which this server may have another leader
+    // applied last, because a reconfig may switch this server to another leader
+    steps.addAll(applied);
     return steps;
   }
 
   private static List<Step> leave(String why, long zxid) {
-    return List.of(new Step.Leave("transaction " + Zxid.hex(zxid) + " " + why));
+    return List.of(
+        new Step.Leave("zxid out of sequence: transaction " + Zxid.hex(zxid) + " " + why));
   }
 
-  /** Each proposal is acknowledged by itself, though one force has served many. */
+  /** Sends one ACK per proposal, even if a single fsync covered many. */
   @Override
   public List<Step> onForced(long zxid) {
     List<Step> steps = new ArrayList<>();
@@ -221,7 +224,7 @@ public final class Following implements Role {
       }
       return List.of();
     }
-    return List.of(new Step.Leave("the connection to the leader is lost"));
+    return List.of(new Step.Leave("lost the connection to the leader"));
   }
 
   @Override
@@ -233,7 +236,7 @@ public final class Following implements Role {
     return steps;
   }
 
-  /** What was logged and not committed stays, for the leader may have committed it. */
+  /** Applies the logged but uncommitted proposals, because the leader may have committed them. */
   @Override
   public List<Step> onLeft() {
     List<Step> steps = new ArrayList<>(pending.size());

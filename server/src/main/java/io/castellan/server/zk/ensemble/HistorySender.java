@@ -9,15 +9,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Hands learners the history that they lack (Zab 1.0, synchronisation): from memory, or from the
- * log on disk and then from memory, or everything at once. Owned by the ensemble lane.
+ * Sends learners the history that they lack (Zab 1.0, synchronization): from the committed log in
+ * memory, from the transaction log followed by the committed log, or as a snapshot. Owned by the
+ * ensemble lane.
  *
- * <p>The disk is searched beside everything else: a leader that serves goes on meanwhile, and what
- * is committed by then is sent from memory.
+ * <p>The transaction log is searched asynchronously. The leader keeps serving, and transactions
+ * committed in the meantime are sent from memory.
  *
- * <p>The tree may be behind what is committed: a {@link Step.Activate} that waits for the disk
- * holds up those steps that apply transactions, of which all other learners have heard. Whoever
- * comes in that moment must get them with its history, for nobody sends them again.
+ * <p>The tree may lag behind the last commit, because a {@link Step.Activate} that waits for the
+ * disk blocks the steps that apply transactions. The other learners already have those commits and
+ * they are never resent, so a learner that connects at that moment must receive them as part of its
+ * sync.
  */
 final class HistorySender {
   private final boolean forceSnapshot;
@@ -29,8 +31,10 @@ final class HistorySender {
   private final LearnerTable learners;
 
   /**
-   * @param forceSnapshot whether all get everything
-   * @param config the text of the configuration, which learners are told at the end
+   * Creates a sender.
+   *
+   * @param forceSnapshot whether every learner is synced with SNAP
+   * @param config supplies the config text sent with NEWLEADER
    */
   HistorySender(
       boolean forceSnapshot,
@@ -49,7 +53,10 @@ final class HistorySender {
     this.learners = learners;
   }
 
-  /** A learner has promised the epoch, and the leader has its history on stable storage. */
+  /**
+   * Starts syncing a learner that has sent ACKEPOCH. The leader's own history must already be
+   * fsynced.
+   */
   void begin(Learner learner, long epoch, List<Step> steps) {
     if (!forceSnapshot && SyncPlan.mayBeOnDisk(learner.lastZxid, committedLog)) {
       steps.add(new Step.SearchLog(learner.connection, learner.lastZxid));
@@ -59,9 +66,9 @@ final class HistorySender {
   }
 
   /**
-   * The log on disk was searched for the learner's last transaction.
+   * Continues the sync after the transaction log was searched for the learner's last zxid.
    *
-   * @param found whether all that came after it can be read there
+   * @param found whether all later transactions can be read from the log
    */
   void onLogSearched(Learner learner, boolean found, long epoch, List<Step> steps) {
     hand(learner, found ? SyncPlan.fromDisk(committedLog) : planned(learner), epoch, steps);
@@ -78,7 +85,11 @@ final class HistorySender {
     List<Long> to = List.of(learner.connection);
     if (learner.observer && learners.observersSyncing(plan.kind()) >= limits.of(plan.kind())) {
       learners.remove(learner.connection);
-      steps.add(new Step.Drop(learner.connection, "as many observers come at a time as may"));
+      steps.add(
+          new Step.Drop(
+              learner.connection,
+              "too many concurrent observer syncs (leader.maxConcurrentSnapSyncs,"
+                  + " leader.maxConcurrentDiffSyncs)"));
       return;
     }
     if (plan.kind() == SyncPlan.Kind.SNAP && !committedLog.hasAllAfter(plan.zxid())) {
@@ -87,9 +98,9 @@ final class HistorySender {
           new Step.Drop(
               learner.connection,
               learner
-                  + " must come again: the tree is only at "
+                  + " must reconnect: cannot send a snapshot yet because the tree is only at zxid "
                   + Zxid.hex(plan.zxid())
-                  + ", and waits for the disk"));
+                  + " and later commits are waiting for the disk"));
       return;
     }
     steps.add(
@@ -111,10 +122,10 @@ final class HistorySender {
       steps.add(new Step.Send(to, new PeerMessage.Commit(txn.zxid())));
     }
     steps.add(new Step.Send(to, new PeerMessage.HistoryEnd(epoch, config.get())));
-    // From here on it hears of everything new, which goes on from what it was just sent. An
-    // observer is told of what is committed, and of that not before. ZOOKEEPER-4394: a follower of
-    // 3.6 forgets, at the end of the history, what was proposed before it and not committed, and
-    // falls over the commit; so nothing is.
+    // From here on the learner receives all new traffic, which continues from what was just sent.
+    // Observers receive only committed transactions. Outstanding proposals are sent after NEWLEADER
+    // because a 3.6 follower discards uncommitted proposals on NEWLEADER and then fails on their
+    // COMMIT (ZOOKEEPER-4394).
     if (!learner.observer) {
       for (PlannedTxn txn : proposals.all()) {
         steps.add(new Step.Send(to, new PeerMessage.Proposal(txn.txn())));

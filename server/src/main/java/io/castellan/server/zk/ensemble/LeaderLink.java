@@ -4,8 +4,8 @@ import io.castellan.server.zk.txn.WriteRequest;
 import java.util.List;
 
 /**
- * What all learners do alike while they serve: hand on what clients want, show that they live, and
- * notice when the leader does not.
+ * Behavior shared by followers and observers: forwards client requests to the leader, responds to
+ * pings, and detects a leader timeout.
  */
 final class LeaderLink {
   private final EnsembleTimes times;
@@ -25,7 +25,7 @@ final class LeaderLink {
   List<Step> onTick(boolean hasHistory, long nowMs) {
     long limitMs = hasHistory ? times.syncMs() : times.initMs();
     return nowMs - heardMs > limitMs
-        ? List.of(new Step.Leave("the leader was not heard for " + (nowMs - heardMs) + " ms"))
+        ? List.of(new Step.Leave("no packet from the leader for " + (nowMs - heardMs) + " ms"))
         : List.of();
   }
 
@@ -41,7 +41,7 @@ final class LeaderLink {
     return toLeader(new PeerMessage.Revalidate(sessionId, timeoutMs));
   }
 
-  /** Whatever a leader says to a learner besides transactions. */
+  /** Handles the leader's messages that carry no transaction. */
   List<Step> onMessage(PeerMessage message) {
     if (message instanceof PeerMessage.Ping ping) {
       return toLeader(new PeerMessage.Pong(ping.zxid(), clients.heardFrom()));
@@ -50,10 +50,11 @@ final class LeaderLink {
     } else if (message instanceof PeerMessage.Revalidated answer) {
       return List.of(new Step.SessionChecked(answer.sessionId(), answer.valid()));
     } else if (message instanceof PeerMessage.UpToDate) {
-      return List.of(); // said twice, which stock's learners let pass
+      return List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
     }
     return List.of(
-        new Step.Leave("the leader says out of turn: " + message.getClass().getSimpleName()));
+        new Step.Leave(
+            "unexpected message from the leader: " + message.getClass().getSimpleName()));
   }
 
   private static List<Step> toLeader(PeerMessage message) {

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A leader's part in changing the ensemble (ZOOKEEPER-107): one configuration after another, each
- * proposed like a write, and decided by a quorum of the old one and of the new one.
+ * The leader's side of dynamic reconfiguration (ZOOKEEPER-107). One config change at a time is
+ * proposed like a write and committed by a quorum of both the old and the new config.
  */
 final class LeaderRoster implements ReconfigRule {
   private static final long ANY_VERSION = -1;
@@ -33,9 +33,6 @@ final class LeaderRoster implements ReconfigRule {
   private long resignedMs;
   private long wallClockMs;
 
-  /**
-   * @param serverId the leader's
-   */
   LeaderRoster(Roster roster, long serverId, LeadingSettings settings, LearnerTable learners) {
     this.roster = roster;
     this.serverId = serverId;
@@ -43,7 +40,6 @@ final class LeaderRoster implements ReconfigRule {
     this.learners = learners;
   }
 
-  /** Whose votes count now. */
   Electorate electorate() {
     return roster.electorate();
   }
@@ -53,35 +49,35 @@ final class LeaderRoster implements ReconfigRule {
   }
 
   /**
-   * Whether a learner's voice counts. One that only observes yet, and votes in the configuration
-   * that is proposed, has promised and keeps as much as any other: without its voice a leader that
-   * finds that configuration half-way could never bring it to an end.
+   * Returns whether a learner counts toward a quorum. This includes an observer that becomes a
+   * voter in the proposed config: it persists epochs and history like any other learner, and
+   * without it a new leader might never complete a half-finished reconfig.
    */
   boolean votes(Learner learner) {
     return roster.electorate().isVoter(learner.serverId);
   }
 
   /**
-   * It is so late.
+   * Sets the time used for the config znode.
    *
-   * @param nowMs milliseconds since 1970
+   * @param nowMs milliseconds since the Unix epoch
    */
   void onClock(long nowMs) {
     wallClockMs = nowMs;
   }
 
-  /** Shows clients the configuration in force. */
+  /** Publishes the active config to clients in {@code /zookeeper/config}. */
   void show(ZnodeTree tree) {
     Membership active = roster.active();
     tree.showConfig(active.text().getBytes(StandardCharsets.UTF_8), active.version(), wallClockMs);
   }
 
-  /** What learners are told with the history. */
+  /** Returns the config text sent with NEWLEADER. */
   String text() {
     return roster.lastSeen().text();
   }
 
-  /** A configuration that no leader has spread yet gets its first version from the first epoch. */
+  /** Gives an unversioned config its first version, which is the first zxid of the new epoch. */
   void onEpoch(long epoch, List<Step> steps) {
     if (roster.lastSeen().version() == 0) {
       propose(roster.active().at(Zxid.first(epoch)), steps);
@@ -110,8 +106,8 @@ final class LeaderRoster implements ReconfigRule {
   }
 
   /**
-   * Who will acknowledge the next proposal. A follower that has just been made an observer is about
-   * to leave, and will not.
+   * Returns the servers that will acknowledge the next proposal. A follower that was just demoted
+   * to observer is about to disconnect and is excluded.
    */
   private Set<Long> followers() {
     Set<Long> followers = new HashSet<>(Set.of(serverId));
@@ -124,7 +120,10 @@ final class LeaderRoster implements ReconfigRule {
     return followers;
   }
 
-  /** A transaction is planned, and not yet proposed. */
+  /**
+   * Records the new config if the transaction is a reconfig. Called before the transaction is
+   * proposed.
+   */
   void onPlanned(LoggedTxn txn, List<Step> steps) {
     if (LearnerRoster.isReconfig(txn)) {
       propose(LearnerRoster.membershipOf(txn), steps);
@@ -138,8 +137,8 @@ final class LeaderRoster implements ReconfigRule {
   }
 
   /**
-   * A reconfig is committed. Whoever may not lead in the new configuration names the server that
-   * has the most of what is still to be committed, and commits no more itself.
+   * Activates a committed reconfig. If this server cannot lead in the new config, it designates the
+   * voter that has acknowledged the most as its successor and stops committing.
    */
   void onCommitted(LoggedTxn txn, Proposals proposals, long nowMs, List<Step> steps) {
     long leader = serverId;
@@ -149,7 +148,7 @@ final class LeaderRoster implements ReconfigRule {
       Set<Long> others = new TreeSet<>(roster.active().voters());
       others.remove(serverId);
       long other = proposals.mostAdvanced(others);
-      // A voter that moves and needs no other begins anew where it is found from now on.
+      // A sole voter whose address changed designates itself and restarts at the new address.
       leader = other == NOBODY ? serverId : other;
       successor = leader;
       resignedMs = nowMs;
@@ -164,16 +163,16 @@ final class LeaderRoster implements ReconfigRule {
     }
   }
 
-  /** Whether another server leads from now on. */
+  /** Returns whether a reconfig has designated a successor to this leader. */
   boolean hasResigned() {
     return successor != NOBODY;
   }
 
   /**
-   * Follows the successor once all learners have gone to it: who closes a connection first may take
-   * away the word of it that is still on its way.
+   * Switches to the successor once all learners have disconnected. Closing their connections first
+   * could discard a COMMITANDACTIVATE that is still in flight.
    *
-   * @param patienceMs for how long learners that stay are waited for
+   * @param patienceMs how long to wait for the remaining learners
    */
   void goIfAlone(long nowMs, long patienceMs, List<Step> steps) {
     if (hasResigned() && (learners.count() == 0 || nowMs - resignedMs > patienceMs)) {
@@ -182,9 +181,9 @@ final class LeaderRoster implements ReconfigRule {
   }
 
   /**
-   * The last configuration that was proposed is in force.
+   * Activates the last proposed config.
    *
-   * @return whether this server may still lead: it votes, and where it did before
+   * @return whether this server can remain leader, that is, it is still a voter at the same address
    */
   boolean activate(List<Step> steps) {
     ServerLine before = roster.active().find(serverId);

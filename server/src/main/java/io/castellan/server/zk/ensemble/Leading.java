@@ -11,12 +11,11 @@ import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 
 /**
- * The server that was elected (Zab 1.0): agrees with a quorum on an epoch, hands its history to its
- * learners, and once a quorum has it, orders all writes. Owned by the ensemble lane.
+ * The leader role (Zab 1.0): agrees on an epoch with a quorum, syncs its learners, and orders all
+ * writes once a quorum is synced. Owned by the ensemble lane.
  *
- * <p>What it promises, it has on its own disk first: the epoch before it is announced, and again
- * before the history is handed out. Its own log counts like that of any other server, when it is
- * forced.
+ * <p>The leader persists acceptedEpoch before it sends LEADERINFO, and currentEpoch before it syncs
+ * any learner. Its own log counts as one ACK once it is fsynced.
  */
 public final class Leading implements Role {
   private final long serverId;
@@ -32,8 +31,10 @@ public final class Leading implements Role {
   private long nowMs;
 
   /**
-   * @param tree everything in the log is applied to it
-   * @param planners makes the planner that asks this role about sessions
+   * Creates the role.
+   *
+   * @param tree the data tree, with the whole transaction log applied
+   * @param planners creates the planner, given this role's session check
    * @param nowMs the monotonic clock
    */
   public Leading(
@@ -85,9 +86,9 @@ public final class Leading implements Role {
   }
 
   /**
-   * Takes the office.
+   * Starts the discovery phase.
    *
-   * @param wallClockMs milliseconds since 1970
+   * @param wallClockMs milliseconds since the Unix epoch
    */
   public List<Step> begin(long wallClockMs) {
     List<Step> steps = new ArrayList<>();
@@ -99,10 +100,10 @@ public final class Leading implements Role {
   }
 
   /**
-   * Learners are compared with what they have said when they looked for a leader.
+   * Supplies the election data against which connecting learners are checked.
    *
-   * @param epochs of the history that a server has, by its number; -1 where it has not said
-   * @param looked whether it has looked for one lately
+   * @param epochs maps a server ID to the currentEpoch it reported in an election, or -1 if unknown
+   * @param looked reports whether a server was recently LOOKING
    */
   public void compareHistories(LongUnaryOperator epochs, Looked looked) {
     accession.compareHistories(epochs, looked);
@@ -113,24 +114,29 @@ public final class Leading implements Role {
     return learners;
   }
 
-  /** What a server's election port has heard. */
+  /** Reports which voters have sent LOOKING notifications to the election port. */
   @FunctionalInterface
   public interface Looked {
-    /** Whether a voter has said since then, by the monotonic clock, that it looks for a leader. */
+    /**
+     * Returns whether the voter sent a LOOKING notification at or after the given monotonic time.
+     */
     boolean since(long serverId, long sinceMs);
   }
 
-  /** For how long it has led an established ensemble. */
+  /** Returns the time since the leader was established, or 0 if it is not established. */
   public long uptimeMs(long nowMs) {
     return accession.isOver() ? nowMs - accession.phaseBeganMs() : 0;
   }
 
-  /** How many syncs wait for a transaction to be committed. */
+  /** Returns the number of sync requests that are waiting for a commit. */
   public int pendingSyncs() {
     return broadcast.pendingSyncs();
   }
 
-  /** How many follow, and have the history, without a vote: they may be about to join. */
+  /**
+   * Returns the number of synced followers without a vote, such as servers about to be added by a
+   * reconfig.
+   */
   public int nonVotingFollowers() {
     return (int)
         learners.at(Learner.Stage.SYNCED).stream()
@@ -138,7 +144,10 @@ public final class Leading implements Role {
             .count();
   }
 
-  /** The epoch that it leads, once that is known; else the one before. */
+  /**
+   * Returns the new epoch once a quorum has determined it, and the previous acceptedEpoch until
+   * then.
+   */
   public long epoch() {
     return accession.epoch();
   }
@@ -154,7 +163,8 @@ public final class Leading implements Role {
     }
     Learner learner = learners.find(connection);
     if (learner == null) {
-      accession.drop(connection, "it has not introduced itself", steps);
+      accession.drop(
+          connection, "the learner did not send FOLLOWERINFO or OBSERVERINFO first", steps);
       return steps;
     }
     learner.heardMs = nowMs;
@@ -175,7 +185,8 @@ public final class Leading implements Role {
       accession.onPromise(learner, promise, nowMs, steps);
     } else {
       String what = message.getClass().getSimpleName();
-      accession.drop(connection, "it says what a leader says: " + what, steps);
+      accession.drop(
+          connection, "the learner sent a message that only a leader may send: " + what, steps);
     }
     return steps;
   }
@@ -237,7 +248,7 @@ public final class Leading implements Role {
     }
   }
 
-  // The ends of connections, and of the role.
+  // Connection loss, timeouts and leaving the role.
 
   @Override
   public List<Step> onClosed(long connection) {

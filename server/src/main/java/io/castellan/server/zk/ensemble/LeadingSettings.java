@@ -1,17 +1,17 @@
 package io.castellan.server.zk.ensemble;
 
 /**
- * With what a server leads.
+ * The configuration of the leader role.
  *
- * @param times how long it waits
- * @param forceSnapshot whether all learners get the whole state ({@code
+ * @param times the quorum timeouts
+ * @param forceSnapshot whether every learner is synced with SNAP ({@code
  *     zookeeper.forceSnapshotSync})
- * @param standaloneEnabled whether a single voter would be no ensemble, so that it cannot become
- *     one
+ * @param standaloneEnabled whether a single voter means standalone mode, so that a reconfig must
+ *     leave at least two
  * @param severalAddresses whether a server may have more than one address (ZOOKEEPER-3188)
- * @param epochLimitMs how long a quorum may take to agree on the epoch; less than 0 for {@code
+ * @param epochLimitMs the time allowed for a quorum to agree on the epoch; negative to use {@code
  *     initLimit}
- * @param syncLimits how many observers are brought up to date at a time
+ * @param syncLimits the limits on concurrent observer syncs
  */
 public record LeadingSettings(
     EnsembleTimes times,
@@ -20,12 +20,14 @@ public record LeadingSettings(
     boolean severalAddresses,
     long epochLimitMs,
     SyncLimits syncLimits) {
-  /** With the other settings as in stock. */
+  /** Uses Apache ZooKeeper's defaults for the remaining values. */
   public LeadingSettings(EnsembleTimes times, boolean forceSnapshot, boolean standaloneEnabled) {
     this(times, forceSnapshot, standaloneEnabled, false, -1, SyncLimits.STOCK);
   }
 
-  /** How long it may take until a quorum has promised the epoch. */
+  /**
+   * Returns the time allowed for a quorum to send ACKEPOCH, which never exceeds {@code initLimit}.
+   */
   long discoveryMs() {
     return epochLimitMs < 0 ? times.initMs() : Math.min(epochLimitMs, times.initMs());
   }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.ensemble;
 
 import org.jspecify.annotations.Nullable;
 
-/** A learner as its leader sees it: one connection. */
+/** The leader's state for one learner connection. */
 final class Learner {
   final long connection;
   final long serverId;
@@ -11,20 +11,20 @@ final class Learner {
   long lastZxid;
   long heardMs;
 
-  /** Since when it has its history, and can acknowledge what is proposed. */
+  /** When the learner acknowledged NEWLEADER and could start acknowledging proposals. */
   long syncedMs;
 
-  /** In which way it gets its history, or got it. */
+  /** How the learner is or was synced; null until the sync starts. */
   SyncPlan.@Nullable Kind syncedBy;
 
   enum Stage {
-    /** It has said who it is. */
+    /** The learner has sent FOLLOWERINFO or OBSERVERINFO. */
     INTRODUCED,
-    /** It has promised the epoch. */
+    /** The learner has sent ACKEPOCH. */
     PROMISED,
-    /** It is getting its history. */
+    /** The learner is receiving a DIFF, TRUNC or SNAP sync. */
     SYNCING,
-    /** It has its history, on stable storage. */
+    /** The learner has fsynced the history and acknowledged NEWLEADER. */
     SYNCED
   }
 

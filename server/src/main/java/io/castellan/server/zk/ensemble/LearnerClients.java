@@ -2,9 +2,12 @@ package io.castellan.server.zk.ensemble;
 
 import java.util.Map;
 
-/** What a learner has to tell about its clients. Owned by the ensemble lane. */
+/**
+ * Supplies the client sessions that a learner reports to its leader in ping responses. Owned by the
+ * ensemble lane.
+ */
 @FunctionalInterface
 public interface LearnerClients {
-  /** The sessions heard from since the last call, and their timeouts in milliseconds. */
+  /** Returns the sessions touched since the last call, with their timeouts in milliseconds. */
   Map<Long, Integer> heardFrom();
 }

@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a learner makes of the configurations that its leader tells it of: each is on its disk
- * before the answer that says so, and when one is in force that has another leader, or another role
- * for this server, its present role is over.
+ * The learner's side of dynamic reconfiguration. Each config from the leader is persisted before it
+ * is acknowledged. The learner leaves its role when an activated config changes the leader or this
+ * server's role.
  */
 public final class LearnerRoster {
   private final Roster roster;
@@ -25,42 +25,40 @@ public final class LearnerRoster {
   private final long leader;
   private @Nullable Membership fromLeader;
 
-  /**
-   * @param serverId this server's
-   * @param leader the server that it has for its leader
-   */
   public LearnerRoster(Roster roster, long serverId, long leader) {
     this.roster = roster;
     this.serverId = serverId;
     this.leader = leader;
   }
 
-  /** The version of the configuration that this server goes by. */
+  /** Returns the version of the active config. */
   long version() {
     return roster.active().version();
   }
 
-  /** The configuration that this server goes by, as observers are told it. */
+  /** Returns the text of the active config, which an observer master sends with NEWLEADER. */
   String text() {
     return roster.active().text();
   }
 
-  /** Whether a transaction changes the ensemble. */
   static boolean isReconfig(LoggedTxn txn) {
     return txn.header().type() == OpCode.RECONFIG.code() && txn.txn() instanceof SetDataTxn;
   }
 
   /**
-   * The configuration that a transaction leads to.
+   * Returns the config that a reconfig transaction installs.
    *
-   * @throws ConfigException if its text is none
+   * @throws ConfigException if the transaction's data is not a valid config
    */
   static Membership membershipOf(LoggedTxn txn) {
     byte[] text = txn.txn() instanceof SetDataTxn set ? set.data() : null;
     return Membership.parse(text == null ? "" : new String(text, StandardCharsets.UTF_8));
   }
 
-  /** Before a proposal is logged. */
+  /**
+   * Persists the proposed config if the transaction is a reconfig. Called before the proposal is
+   * logged.
+   */
   void onProposal(LoggedTxn txn, List<Step> steps) {
     if (roster.isChangeable() && isReconfig(txn)) {
       Membership next = read(() -> membershipOf(txn), steps);
@@ -71,11 +69,11 @@ public final class LearnerRoster {
   }
 
   /**
-   * The leader's last configuration came with its history, and takes the place of what this server
-   * has seen proposed: that may have been lost with its leader.
+   * Adopts the config sent with NEWLEADER. It replaces any proposed config seen earlier, which may
+   * have been lost with its leader.
    *
-   * @param text empty from 3.4
-   * @return false when this server leaves
+   * @param text the config, empty from a 3.4 leader
+   * @return false if this server leaves its role
    */
   boolean onHistoryEnd(String text, List<Step> steps) {
     if (!roster.isChangeable() || text.isBlank()) {
@@ -94,18 +92,19 @@ public final class LearnerRoster {
       if (told.canDecide()) {
         return told;
       }
-      throw new ConfigException("nobody decides in it");
+      throw new ConfigException("no quorum is possible with these voters");
     } catch (ConfigException e) {
-      steps.add(new Step.Leave("the leader's configuration cannot be taken, " + e.getMessage()));
+      steps.add(new Step.Leave("invalid config from the leader: " + e.getMessage()));
       return null;
     }
   }
 
   /**
-   * The ensemble is established, and with it the configuration that came with the history.
+   * Activates the config sent with NEWLEADER once the leader is established.
    *
-   * @param undecided what is proposed and not committed: what these lead to is not in force yet
-   * @return false when this server leaves
+   * @param undecided the uncommitted proposals; a config proposed by one of them is not activated
+   *     yet
+   * @return false if this server leaves its role
    */
   boolean onEstablished(Collection<LoggedTxn> undecided, List<Step> steps) {
     Membership next = fromLeader;
@@ -116,7 +115,7 @@ public final class LearnerRoster {
     if (activate(next, steps) && !next.isLike(before)) {
       ServerLine leads = next.find(leader);
       if (roleChanges(before) || leads == null || leads.observer() || hasMoved(before, leads)) {
-        steps.add(new Step.Leave("the configuration has changed"));
+        steps.add(new Step.Leave("a new config changed the leader or this server's role"));
         return false;
       }
     }
@@ -124,11 +123,11 @@ public final class LearnerRoster {
   }
 
   /**
-   * A reconfig is committed.
+   * Activates a committed reconfig.
    *
-   * @param next who leads from now on
-   * @param applied the steps that apply it
-   * @return what happens, in order
+   * @param next the designated leader
+   * @param applied the steps that apply the transaction
+   * @return all steps to execute, in order
    */
   List<Step> onCommitted(LoggedTxn txn, long next, List<Step> applied) {
     List<Step> steps = new ArrayList<>();
@@ -160,7 +159,7 @@ public final class LearnerRoster {
     return observes(before.find(serverId)) != observes(roster.active().find(serverId));
   }
 
-  /** A server that is not in the configuration follows, without a vote. */
+  /** A server that is absent from the config is a non-voting follower, not an observer. */
   private static boolean observes(@Nullable ServerLine line) {
     return line != null && line.observer();
   }

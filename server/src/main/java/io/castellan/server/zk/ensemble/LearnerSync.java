@@ -13,16 +13,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a learner gets from its own history to its leader's (Zab 1.0, discovery and synchronisation):
- * introduce itself, promise the epoch, take the history, acknowledge it, and wait until the leader
- * is established.
+ * The learner's side of Zab's discovery and synchronization phases: sends FOLLOWERINFO or
+ * OBSERVERINFO, then ACKEPOCH, receives the history, acknowledges NEWLEADER and waits for UPTODATE.
  *
- * <p>Nothing of the history touches the disk before all of it has arrived, and then everything in
- * one go and in one order: cut or replace what was there, log what is new, force it, and only then
- * the epoch that claims to have it, and only then the acknowledgement. A learner that loses its
- * leader, or its power, half-way has either its old history or a beginning of the new one
- * (ZOOKEEPER-3911, ZOOKEEPER-4643, ZOOKEEPER-4646, ZOOKEEPER-4785: each is one of these steps
- * before its turn).
+ * <p>None of the history is written before NEWLEADER arrives. The order is then fixed: truncate or
+ * replace the old state, log the new transactions, fsync, write currentEpoch, and finally send the
+ * ACK. A learner that loses its leader or crashes midway has either its old history or a prefix of
+ * the new one. ZOOKEEPER-3911, ZOOKEEPER-4643, ZOOKEEPER-4646 and ZOOKEEPER-4785 each result from
+ * running one of these steps too early.
  */
 final class LearnerSync {
   private final Standing standing;
@@ -31,16 +29,16 @@ final class LearnerSync {
   private final TreeRules rules;
   private final LearnerRoster config;
 
-  /** Proposed and not known to be committed, in order. */
+  /** Proposals that are not yet committed, in zxid order. */
   private final Deque<LoggedTxn> proposed = new ArrayDeque<>();
 
-  /** Committed, in order; to be logged when the history is complete. */
+  /** Committed transactions in zxid order, to be logged on NEWLEADER. */
   private final List<LoggedTxn> history = new ArrayList<>();
 
-  /** Committed after the history was complete. */
+  /** Transactions committed between NEWLEADER and UPTODATE. */
   private final Deque<LoggedTxn> early = new ArrayDeque<>();
 
-  /** What is logged after the history, each to be acknowledged by itself. */
+  /** Zxids logged after NEWLEADER, each of which needs its own ACK. */
   private final List<Long> afterHistory = new ArrayList<>();
 
   private boolean logs = true;
@@ -49,7 +47,7 @@ final class LearnerSync {
   private long epoch;
   private long lastZxid;
 
-  /** What is proposed up to here the whole state that the leader has sent contains already. */
+  /** Proposals up to this zxid are already contained in the leader's snapshot. */
   private long stateZxid;
 
   private enum Stage {
@@ -60,7 +58,7 @@ final class LearnerSync {
     UP_TO_DATE
   }
 
-  /** The last change of the ensemble that was committed after the history was complete, if any. */
+  /** The last reconfig committed during the sync, if any. */
   private PeerMessage.@Nullable InformAndActivate reconfig;
 
   LearnerSync(
@@ -84,7 +82,10 @@ final class LearnerSync {
                 standing.serverId(), observer, standing.acceptedEpoch(), config.version())));
   }
 
-  /** Nothing but whole states goes to the disk, and no epoch that would claim more. */
+  /**
+   * Persists only snapshots. currentEpoch is not written either, because it would claim a history
+   * that is not on disk.
+   */
   void logNothing() {
     logs = false;
   }
@@ -101,7 +102,10 @@ final class LearnerSync {
     return stage == Stage.UP_TO_DATE;
   }
 
-  /** Whether the leader may be silent for {@code syncLimit} only. */
+  /**
+   * Returns whether NEWLEADER has arrived, after which {@code syncLimit} applies instead of {@code
+   * initLimit}.
+   */
   boolean hasHistory() {
     return stage.compareTo(Stage.HISTORY_TAKEN) >= 0;
   }
@@ -110,17 +114,20 @@ final class LearnerSync {
     return epoch;
   }
 
-  /** The last transaction of the leader's history, or where its epoch begins if that is later. */
+  /**
+   * Returns the last zxid of the leader's history, or the first zxid of the new epoch if that is
+   * higher.
+   */
   long lastZxid() {
     return Math.max(lastZxid, Zxid.first(epoch));
   }
 
-  /** What was proposed and not committed, in order; to be logged by who serves. */
+  /** Returns the uncommitted proposals in zxid order, for the follower role to take over. */
   Deque<LoggedTxn> proposed() {
     return proposed;
   }
 
-  /** The transactions that were proposed after the history was complete, committed ones too. */
+  /** Returns the zxids logged after NEWLEADER, whether committed or not. */
   List<Long> afterHistory() {
     return afterHistory;
   }
@@ -140,18 +147,23 @@ final class LearnerSync {
     }
     epoch = asked.epoch();
     if (epoch < 0) {
-      return leave("the leader's epoch is " + epoch + " (expected: >= 0)");
+      return leave("the leader proposed invalid epoch " + epoch + " (expected: >= 0)");
     }
     if (epoch < standing.currentEpoch()) {
       return List.of(new Step.LeaveAsStranger(epoch));
     }
     if (epoch < standing.acceptedEpoch()) {
       return leave(
-          "the leader's epoch is " + epoch + " (expected: >= " + standing.acceptedEpoch() + ")");
+          "the leader proposed epoch "
+              + epoch
+              + ", which is lower than this server's acceptedEpoch (expected: >= "
+              + standing.acceptedEpoch()
+              + ")");
     }
     stage = Stage.PROMISED;
     if (epoch == standing.acceptedEpoch()) {
-      // Promised before a crash, perhaps to another leader: it must not help two of them.
+      // This epoch was accepted earlier, possibly from another leader, and must not count toward
+      // two quorums.
       return List.of(promise(PeerMessage.EpochPromise.PROMISED_BEFORE));
     }
     return List.of(new Step.WriteAcceptedEpoch(epoch), promise(standing.currentEpoch()));
@@ -168,9 +180,9 @@ final class LearnerSync {
         return List.of(
             new Step.StartAnew(),
             new Step.Leave(
-                "told to go back to "
+                "a full sync is needed: the leader sent TRUNC to zxid "
                     + Zxid.hex(truncate.zxid())
-                    + ", and the oldest snapshot is "
+                    + ", which this server cannot roll back to; its oldest snapshot is at zxid "
                     + Zxid.hex(standing.oldestZxid())));
       }
       lastZxid = truncate.zxid();
@@ -220,16 +232,16 @@ final class LearnerSync {
   }
 
   /**
-   * A stock leader notes which proposals a learner needs, then goes on applying them while it gets
-   * to writing its state.
+   * An Apache ZooKeeper leader queues a learner's proposals first and keeps applying them until it
+   * serializes the snapshot, so the snapshot may already contain them.
    */
   private boolean isInState(PeerMessage message) {
     return message instanceof PeerMessage.OfTxn one && one.zxid() <= stateZxid;
   }
 
   /**
-   * The state that a stock leader writes has effects of later transactions too. Until the history
-   * is complete, what the tree must look like after one of them says nothing therefore.
+   * Drops the digest of a transaction that follows a SNAP. Apache ZooKeeper sends a fuzzy snapshot
+   * that may include later transactions, so digests cannot be checked before NEWLEADER.
    */
   private LoggedTxn received(LoggedTxn txn) {
     return base instanceof PeerMessage.WholeState
@@ -254,7 +266,7 @@ final class LearnerSync {
     return List.of();
   }
 
-  /** ZOOKEEPER-4925: within an epoch nothing may be missing. */
+  /** Checks that there is no zxid gap within an epoch (ZOOKEEPER-4925). */
   private boolean isNext(LoggedTxn txn) {
     boolean next =
         txn.zxid() > lastZxid
@@ -273,7 +285,8 @@ final class LearnerSync {
 
   private List<Step> onHistoryEnd(PeerMessage.HistoryEnd end) {
     if (end.epoch() != epoch) {
-      return leave("the history is of epoch " + end.epoch() + " (expected: " + epoch + ")");
+      return leave(
+          "the leader sent NEWLEADER for epoch " + end.epoch() + " (expected: " + epoch + ")");
     }
     stage = Stage.HISTORY_TAKEN;
     List<Step> steps = new ArrayList<>();
@@ -304,14 +317,20 @@ final class LearnerSync {
     return steps;
   }
 
-  /** A history from the first transaction on, as one state: half of it must not be on the disk. */
+  /**
+   * Builds a snapshot from a DIFF that starts at the first transaction, so that the history is
+   * installed atomically.
+   */
   private SnapshotImage wholeHistory() {
     ZnodeTree tree = new ZnodeTree(rules);
     history.forEach(tree::apply);
     return new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
-  /** What was committed since is logged behind what was proposed since, as it was proposed. */
+  /**
+   * Logs the transactions received since NEWLEADER in zxid order, committed ones first, and starts
+   * serving.
+   */
   private List<Step> onUpToDate() {
     stage = Stage.UP_TO_DATE;
     List<Step> steps = new ArrayList<>();
@@ -328,7 +347,7 @@ final class LearnerSync {
     if (!config.onEstablished(proposed, steps)) {
       return steps;
     }
-    steps.add(acknowledge()); // a second time, as every release does
+    steps.add(acknowledge()); // every Apache ZooKeeper release sends this second ACK
     steps.add(new Step.Serve(epoch, Step.Serve.AS_IT_IS));
     if (reconfig != null) {
       steps.addAll(config.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
@@ -352,11 +371,11 @@ final class LearnerSync {
   }
 
   private List<Step> outOfOrder(long zxid) {
-    return leave("the leader's history has a gap before " + Zxid.hex(zxid));
+    return leave("zxid out of sequence: the leader's history has a gap before " + Zxid.hex(zxid));
   }
 
   private List<Step> outOfTurn(PeerMessage message) {
-    return leave("the leader says out of turn: " + message.getClass().getSimpleName());
+    return leave("unexpected message from the leader: " + message.getClass().getSimpleName());
   }
 
   private static List<Step> leave(String why) {

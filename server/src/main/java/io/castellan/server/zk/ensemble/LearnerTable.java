@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The learners of a leader. */
+/** The learners connected to a leader or an observer master. */
 public final class LearnerTable {
   private final Map<Long, Learner> byConnection = new LinkedHashMap<>();
   private List<Long> followers = List.of();
@@ -39,7 +39,7 @@ public final class LearnerTable {
     return null;
   }
 
-  /** All, as they are now: a copy, for some may be dropped on the way. */
+  /** Returns a copy, so that learners can be removed during iteration. */
   Collection<Learner> all() {
     return List.copyOf(byConnection.values());
   }
@@ -49,15 +49,18 @@ public final class LearnerTable {
   }
 
   /**
-   * How many get their history just now.
+   * Returns the number of learners that are currently syncing.
    *
-   * @param wholeState whether those that get the whole state, or the others
+   * @param wholeState true to count SNAP syncs, false to count DIFF and TRUNC syncs
    */
   public int syncing(boolean wholeState) {
     return (int) syncingSo(wholeState).count();
   }
 
-  /** How many observers get their history in the same way just now, the whole state or not. */
+  /**
+   * Returns the number of observer syncs in progress in the same category (SNAP or not) as {@code
+   * kind}.
+   */
   int observersSyncing(SyncPlan.Kind kind) {
     return (int) syncingSo(kind == SyncPlan.Kind.SNAP).filter(learner -> learner.observer).count();
   }
@@ -71,17 +74,17 @@ public final class LearnerTable {
     return at(stage).stream().map(learner -> learner.connection).toList();
   }
 
-  /** The connections to which proposals go. */
+  /** Returns the connections that receive PROPOSAL and COMMIT. */
   List<Long> followers() {
     return followers;
   }
 
-  /** The connections to which committed transactions go. */
+  /** Returns the connections that receive INFORM. */
   List<Long> observers() {
     return observers;
   }
 
-  /** A learner has begun to get everything, or is gone. */
+  /** Rebuilds the connection lists after a learner starts syncing or is removed. */
   void onChanged() {
     followers = hearing(false);
     observers = hearing(true);
@@ -97,7 +100,7 @@ public final class LearnerTable {
     return List.copyOf(connections);
   }
 
-  /** Those that have the history, and were heard since. */
+  /** Returns the IDs of synced learners that were heard from at or after {@code sinceMs}. */
   Set<Long> syncedIds(long sinceMs) {
     Set<Long> ids = new HashSet<>();
     for (Learner learner : byConnection.values()) {
@@ -108,19 +111,18 @@ public final class LearnerTable {
     return ids;
   }
 
-  /** The servers that are connected. */
+  /** Returns the IDs of all connected learners. */
   Set<Long> serverIds() {
     Set<Long> ids = new HashSet<>();
     byConnection.values().forEach(learner -> ids.add(learner.serverId));
     return ids;
   }
 
-  /** How many learners there are. */
   public int count() {
     return byConnection.size();
   }
 
-  /** How many of them follow and have the history. */
+  /** Returns the number of followers that have acknowledged NEWLEADER. */
   public int syncedFollowers() {
     return (int)
         byConnection.values().stream()
@@ -128,19 +130,17 @@ public final class LearnerTable {
             .count();
   }
 
-  /** Hears of a learner. */
+  /** Callback for iterating over learners. */
   @FunctionalInterface
   public interface Visitor {
-    /** It is connected so, and has this number. */
+    /** Visits one learner. */
     void learner(long connection, long serverId);
   }
 
-  /** Tells of all of them. */
   public void forEach(Visitor visitor) {
     byConnection.forEach((connection, learner) -> visitor.learner(connection, learner.serverId));
   }
 
-  /** Tells of those that observe and have the history. */
   public void forEachSyncedObserver(Visitor visitor) {
     for (Learner learner : at(Learner.Stage.SYNCED)) {
       if (learner.observer) {
@@ -149,7 +149,7 @@ public final class LearnerTable {
     }
   }
 
-  /** How many of them observe and have the history. */
+  /** Returns the number of observers that have acknowledged NEWLEADER. */
   public int syncedObservers() {
     return (int)
         byConnection.values().stream()

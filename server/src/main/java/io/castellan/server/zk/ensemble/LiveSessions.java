@@ -2,21 +2,21 @@ package io.castellan.server.zk.ensemble;
 
 import io.castellan.zk.protocol.KeeperError;
 
-/** Which sessions are alive, as the server that leads knows it. Owned by the ensemble lane. */
+/** The leader's view of which sessions are alive. Owned by the ensemble lane. */
 public interface LiveSessions {
-  /** Whether a session may change something: OK or SESSION_EXPIRED. */
+  /** Returns OK if the session may write, and SESSION_EXPIRED otherwise. */
   KeeperError check(long sessionId);
 
-  /** Whether all servers know a session, and not one alone. */
+  /** Returns whether the session is global rather than local to one server. */
   boolean isGlobal(long sessionId);
 
   /**
-   * A sign of life.
+   * Extends the session's expiry.
    *
    * @return whether the session is alive
    */
   boolean touch(long sessionId, int timeoutMs);
 
-  /** The end of a session is decided. */
+  /** Marks a session whose closeSession has been proposed. */
   void setClosing(long sessionId);
 }

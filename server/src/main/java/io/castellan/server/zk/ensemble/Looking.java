@@ -3,7 +3,9 @@ package io.castellan.server.zk.ensemble;
 import io.castellan.server.zk.txn.WriteRequest;
 import java.util.List;
 
-/** Neither leader nor learner: between two roles, with no clients. */
+/**
+ * The role during leader election, in which the server serves no clients and ignores all events.
+ */
 public final class Looking implements Role {
   @Override
   public List<Step> onRequest(WriteRequest request, long wallClockMs) {

@@ -5,8 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a leader still has its quorum, and which learners it must give up. Owned by the ensemble
- * lane.
+ * Checks that a leader still has a live quorum, and finds learners that have timed out. Owned by
+ * the ensemble lane.
  */
 final class Loyalty {
   private final long serverId;
@@ -29,30 +29,30 @@ final class Loyalty {
     this.proposals = proposals;
   }
 
-  /** Why a learner is to be sent away, or null. */
+  /** Returns the reason to drop a learner, or null if it is healthy. */
   @Nullable String whyToDrop(Learner learner, long nowMs) {
     boolean synced = learner.stage == Learner.Stage.SYNCED;
     long patienceMs = synced ? times.syncMs() : times.initMs() + times.syncMs();
     if (nowMs - learner.heardMs > patienceMs) {
-      return learner + " was not heard for " + patienceMs + " ms";
+      return learner + " sent no packet for " + patienceMs + " ms";
     }
-    // What was proposed before a learner came counts from then on.
+    // For proposals made before the learner synced, the timeout starts when it synced.
     long waitingSinceMs =
         Math.max(learner.syncedMs, proposals.waitingSinceMs(learner.serverId, nowMs));
     if (synced && !learner.observer && nowMs - waitingSinceMs > times.syncMs()) {
-      return learner + " has not acknowledged within " + patienceMs + " ms";
+      return learner + " did not acknowledge a proposal within " + patienceMs + " ms";
     }
     return null;
   }
 
-  /** To be called at each heartbeat; looks at every second, once a tick. */
+  /** Called on every heartbeat. Checks the quorum on every second call, which is once per tick. */
   void check(long nowMs, List<Step> steps) {
     everySecondTick = !everySecondTick;
     if (everySecondTick) {
       Set<Long> loyal = learners.syncedIds(nowMs - times.syncMs());
       loyal.add(serverId);
       if (!roster.electorate().isQuorum(loyal)) {
-        steps.add(new Step.Leave("no quorum within syncLimit, heard from " + loyal));
+        steps.add(new Step.Leave("lost the quorum, servers heard from within syncLimit: " + loyal));
       }
     }
   }

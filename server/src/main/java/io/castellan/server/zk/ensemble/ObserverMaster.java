@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * A follower as the leader of observers, who spare the real one their connections ({@code
- * observerMasterPort}, 3.6): it hands them its own history, tells them what it applies, and passes
- * on what they ask of the leader. Owned by the ensemble lane.
+ * Lets a follower serve observers in the leader's place ({@code observerMasterPort}, since 3.6). It
+ * syncs them from its own history, sends INFORM for each commit, and forwards their requests to the
+ * leader. Owned by the ensemble lane.
  *
- * <p>The leader answers each kind of question in the order in which it was asked, so who has asked
- * is known from that order alone.
+ * <p>The leader responds to each kind of request in order, so one FIFO queue per kind is enough to
+ * route the responses.
  */
 final class ObserverMaster {
   private final LearnerTable observers = new LearnerTable();
@@ -26,7 +26,9 @@ final class ObserverMaster {
   private final Map<Long, Integer> heard = new HashMap<>();
 
   /**
-   * @param config the text of the configuration, which observers are told
+   * Creates an observer master.
+   *
+   * @param config supplies the config text sent with NEWLEADER
    */
   ObserverMaster(
       EnsembleTimes times, Supplier<String> config, ZnodeTree tree, CommittedLog committedLog) {
@@ -36,12 +38,12 @@ final class ObserverMaster {
             false, SyncLimits.STOCK, config, tree, committedLog, new Proposals(), observers);
   }
 
-  /** The observers, for those who look at the follower. */
+  /** Returns the connected observers, for monitoring. */
   LearnerTable observers() {
     return observers;
   }
 
-  /** An observer has said something. */
+  /** Handles a message from an observer. */
   List<Step> onMessage(long connection, PeerMessage message, long epoch, long nowMs) {
     List<Step> steps = new ArrayList<>(2);
     if (message instanceof PeerMessage.Introduction introduction) {
@@ -50,7 +52,7 @@ final class ObserverMaster {
     }
     Learner observer = observers.find(connection);
     if (observer == null) {
-      return drop(connection, "it has not introduced itself");
+      return drop(connection, "the observer did not send OBSERVERINFO first");
     }
     observer.heardMs = nowMs;
     if (message instanceof PeerMessage.Request) {
@@ -71,7 +73,9 @@ final class ObserverMaster {
     } else if (message instanceof PeerMessage.Ack) {
       onAck(observer, steps);
     } else {
-      return drop(connection, "it says out of turn: " + message.getClass().getSimpleName());
+      return drop(
+          connection,
+          "unexpected message from the observer: " + message.getClass().getSimpleName());
     }
     return steps;
   }
@@ -83,12 +87,16 @@ final class ObserverMaster {
       long nowMs,
       List<Step> steps) {
     if (!introduction.observer() || observers.find(connection) != null) {
-      steps.addAll(drop(connection, "this server follows, and leads observers only"));
+      steps.addAll(
+          drop(
+              connection,
+              "this server is a follower and accepts only observers, each with a single"
+                  + " OBSERVERINFO"));
       return;
     }
     Learner before = observers.findServer(introduction.serverId());
     if (before != null) {
-      steps.addAll(drop(before.connection, before + " has connected anew"));
+      steps.addAll(drop(before.connection, before + " reconnected"));
     }
     observers.add(new Learner(connection, introduction.serverId(), true, nowMs));
     send(connection, new PeerMessage.NewEpoch(epoch), steps);
@@ -101,7 +109,7 @@ final class ObserverMaster {
     }
   }
 
-  /** The log on disk was searched for an observer's last transaction. */
+  /** Handles the result of searching the transaction log for an observer's last zxid. */
   List<Step> onLogSearched(long connection, boolean found, long epoch) {
     List<Step> steps = new ArrayList<>();
     Learner observer = observers.find(connection);
@@ -112,9 +120,9 @@ final class ObserverMaster {
   }
 
   /**
-   * A transaction is committed, and applied here.
+   * Forwards a commit to all observers.
    *
-   * @param told how observers are told of it
+   * @param told the INFORM or INFORMANDACTIVATE message
    */
   void onCommitted(PeerMessage told, List<Step> steps) {
     if (!observers.observers().isEmpty()) {
@@ -122,20 +130,20 @@ final class ObserverMaster {
     }
   }
 
-  /** This server's own client waits for the leader's next word on a sync. */
+  /** Records that a local client is waiting for a SYNC response. */
   void onOwnSync() {
     syncs.add(Role.LEADER);
   }
 
-  /** This server's own client waits for the leader's next word on a session. */
+  /** Records that a local client is waiting for a REVALIDATE response. */
   void onOwnResume() {
     revalidations.add(Role.LEADER);
   }
 
   /**
-   * Passes an answer of the leader on to the observer that waits for it.
+   * Forwards a response from the leader to the observer that is waiting for it.
    *
-   * @return false when it is for this server
+   * @return false if the message is for this server
    */
   boolean passOn(PeerMessage answer, List<Step> steps) {
     Deque<Long> waiting =
@@ -152,14 +160,14 @@ final class ObserverMaster {
     return true;
   }
 
-  /** The sessions of observers' clients that were heard from since the last call. */
+  /** Returns the sessions that observers have reported as touched since the last call. */
   Map<Long, Integer> takeHeard() {
     Map<Long, Integer> taken = new HashMap<>(heard);
     heard.clear();
     return taken;
   }
 
-  /** An observer gets on with its history. */
+  /** Counts sync progress as a heartbeat from the observer. */
   void onMoved(long connection, long nowMs) {
     Learner observer = observers.find(connection);
     if (observer != null) {
@@ -167,19 +175,18 @@ final class ObserverMaster {
     }
   }
 
-  /** A connection is gone. */
   void onClosed(long connection) {
     observers.remove(connection);
   }
 
-  /** To be called twice a tick. */
+  /** Pings observers and drops those that have timed out. Called twice per tick. */
   void onTick(long lastZxid, long nowMs, List<Step> steps) {
     for (Learner observer : observers.all()) {
       boolean synced = observer.stage == Learner.Stage.SYNCED;
       long patienceMs = synced ? times.syncMs() : times.initMs() + times.syncMs();
       if (nowMs - observer.heardMs > patienceMs) {
         steps.addAll(
-            drop(observer.connection, observer + " was not heard for " + patienceMs + " ms"));
+            drop(observer.connection, observer + " sent no packet for " + patienceMs + " ms"));
       } else if (observer.stage.compareTo(Learner.Stage.SYNCING) >= 0) {
         send(observer.connection, new PeerMessage.Ping(lastZxid), steps);
       }

@@ -6,8 +6,8 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
- * A server without a vote that has a leader: logs and applies what is committed, and acknowledges
- * nothing but the history that it began with. Owned by the ensemble lane.
+ * The observer role: logs and applies committed transactions, and acknowledges only NEWLEADER.
+ * Owned by the ensemble lane.
  */
 public final class Observing implements Role {
   private final LearnerSync sync;
@@ -18,9 +18,9 @@ public final class Observing implements Role {
   private long lastZxid;
 
   /**
-   * @param rules of this server's tree
-   * @param config what it makes of the leader's configurations
-   * @param clients tells of this server's clients
+   * Creates the role.
+   *
+   * @param clients supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public Observing(
@@ -38,15 +38,15 @@ public final class Observing implements Role {
   }
 
   /**
-   * From the beginning on, nothing but whole states goes to the disk ({@code syncEnabled=false}):
-   * after a restart there is more to ask for.
+   * Persists only snapshots ({@code syncEnabled=false}), at the cost of a longer sync after a
+   * restart. Must be called before the role starts.
    */
   public void logNothing() {
     logs = false;
     sync.logNothing();
   }
 
-  /** The connection to the leader stands. */
+  /** Starts discovery once the connection to the leader is open. */
   public List<Step> begin() {
     return sync.begin();
   }
@@ -74,7 +74,10 @@ public final class Observing implements Role {
     if (txn.zxid() != lastZxid + 1) { // ZOOKEEPER-4925
       return List.of(
           new Step.Leave(
-              "transaction " + Zxid.hex(txn.zxid()) + " comes after " + Zxid.hex(lastZxid)));
+              "zxid out of sequence: transaction "
+                  + Zxid.hex(txn.zxid())
+                  + " was received after "
+                  + Zxid.hex(lastZxid)));
     }
     lastZxid = txn.zxid();
     committedLog.add(txn);
@@ -109,7 +112,7 @@ public final class Observing implements Role {
 
   @Override
   public List<Step> onClosed(long connection) {
-    return List.of(new Step.Leave("the connection to the leader is lost"));
+    return List.of(new Step.Leave("lost the connection to the leader"));
   }
 
   @Override

@@ -5,82 +5,83 @@ import io.castellan.server.zk.txn.WriteRequest;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.Map;
 
-/** What a learner and its leader say to each other, in order, over one connection. */
+/** The Zab messages that a learner and its leader exchange, in order, over one connection. */
 public sealed interface PeerMessage {
 
-  // From a learner.
+  // Learner to leader.
 
   /**
-   * Who the learner is (FOLLOWERINFO, OBSERVERINFO).
+   * FOLLOWERINFO or OBSERVERINFO: identifies the learner.
    *
-   * @param serverId its number
-   * @param observer whether it only observes
-   * @param acceptedEpoch the highest epoch that it has promised
-   * @param configVersion the version of its configuration; 0 for one that never changed
+   * @param serverId the learner's server ID
+   * @param observer whether the learner is an observer
+   * @param acceptedEpoch the highest epoch that the learner has accepted
+   * @param configVersion the version of its config; 0 if it was never reconfigured
    */
   record Introduction(long serverId, boolean observer, long acceptedEpoch, long configVersion)
       implements PeerMessage {}
 
   /**
-   * The learner has promised the new epoch (ACKEPOCH).
+   * ACKEPOCH: the learner has accepted the new epoch.
    *
-   * @param lastZxid the last transaction in its log
-   * @param currentEpoch the epoch whose history it has; {@link #PROMISED_BEFORE} if it had promised
-   *     this very epoch earlier, perhaps to another leader: then its promise counts for nobody
+   * @param lastZxid the last zxid in the learner's log
+   * @param currentEpoch the learner's currentEpoch, or {@link #PROMISED_BEFORE} if it had already
+   *     accepted this epoch, possibly from another leader; the ACKEPOCH then does not count toward
+   *     a quorum
    */
   record EpochPromise(long lastZxid, long currentEpoch) implements PeerMessage {
     static final long PROMISED_BEFORE = -1;
   }
 
   /**
-   * Something of the leader's is on the learner's stable storage (ACK).
+   * ACK: the learner has fsynced a proposal or the synced history.
    *
-   * @param zxid of a proposal; or the first of the new epoch, for the history that goes before it
+   * @param zxid the proposal's zxid, or the first zxid of the new epoch to acknowledge NEWLEADER
    */
   record Ack(long zxid) implements PeerMessage {}
 
-  /** A client of the learner wants something changed (REQUEST). */
+  /** REQUEST: a write forwarded from one of the learner's clients. */
   record Request(WriteRequest request) implements PeerMessage {}
 
-  /** A client of the learner wants to see all that is committed by now (REQUEST for a sync). */
+  /** REQUEST: a sync forwarded from one of the learner's clients. */
   record SyncRequest(long sessionId, int cxid) implements PeerMessage {}
 
   /**
-   * The learner is alive, and so are some of its clients (PING).
+   * PING from a learner: the response to the leader's ping.
    *
-   * @param zxid as in the {@link Ping}
-   * @param sessions those heard from since the last time, and their timeouts in milliseconds
+   * @param zxid echoed from the {@link Ping}
+   * @param sessions the sessions touched since the last response, with their timeouts in
+   *     milliseconds
    */
   record Pong(long zxid, Map<Long, Integer> sessions) implements PeerMessage {}
 
-  /** A client has come to the learner with a session (REVALIDATE). */
+  /** REVALIDATE: checks the session of a client that reconnected to the learner. */
   record Revalidate(long sessionId, int timeoutMs) implements PeerMessage {}
 
-  // From the leader.
+  // Leader to learner.
 
-  /** The epoch that the leader asks for (LEADERINFO). */
+  /** LEADERINFO: the new epoch that the leader proposes. */
   record NewEpoch(long epoch) implements PeerMessage {}
 
   /**
-   * The learner's history is right, and what it lacks follows (DIFF).
+   * DIFF: the learner's history is a prefix of the leader's, and the missing transactions follow.
    *
    * @param zxid the last transaction that follows
    */
   record Diff(long zxid) implements PeerMessage {}
 
-  /** The learner must forget what it has after a transaction (TRUNC). */
+  /** TRUNC: the learner must discard all transactions after {@code zxid}. */
   record Truncate(long zxid) implements PeerMessage {}
 
-  /** All that the leader has; the learner's own history is void (SNAP). */
+  /** SNAP: a snapshot that replaces the learner's entire state. */
   record WholeState(SnapshotImage image) implements PeerMessage {}
 
-  /** What a leader says of one transaction. */
+  /** A message from the leader about a single transaction. */
   sealed interface OfTxn extends PeerMessage {
-    /** Which one it is. */
     long zxid();
   }
 
-  /** To be logged, and acknowledged (PROPOSAL). */
+  /** PROPOSAL: a transaction for the follower to log and acknowledge. */
   record Proposal(LoggedTxn txn) implements OfTxn {
     @Override
     public long zxid() {
@@ -88,10 +89,10 @@ public sealed interface PeerMessage {
     }
   }
 
-  /** A proposal is committed (COMMIT). */
+  /** COMMIT: a proposal is committed. */
   record Commit(long zxid) implements OfTxn {}
 
-  /** A transaction is committed, for learners that are not asked before (INFORM). */
+  /** INFORM: a committed transaction, sent to observers because they receive no proposals. */
   record Inform(LoggedTxn txn) implements OfTxn {
     @Override
     public long zxid() {
@@ -100,16 +101,16 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * A proposal is committed that changes the ensemble (COMMITANDACTIVATE).
+   * COMMITANDACTIVATE: a reconfig proposal is committed.
    *
-   * @param leader who leads from now on
+   * @param leader the designated leader of the new config
    */
   record CommitAndActivate(long zxid, long leader) implements OfTxn {}
 
   /**
-   * The same, for learners that are not asked before (INFORMANDACTIVATE).
+   * INFORMANDACTIVATE: a committed reconfig, sent to observers.
    *
-   * @param leader who leads from now on
+   * @param leader the designated leader of the new config
    */
   record InformAndActivate(LoggedTxn txn, long leader) implements OfTxn {
     @Override
@@ -119,25 +120,25 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The history that the epoch begins with is complete (NEWLEADER).
+   * NEWLEADER: the initial history of the epoch is complete.
    *
-   * @param config the text of the configuration; empty from 3.4
+   * @param config the config text; empty from a 3.4 leader
    */
   record HistoryEnd(long epoch, String config) implements PeerMessage {}
 
-  /** The leader is established; the learner may serve (UPTODATE). */
+  /** UPTODATE: the leader is established and the learner may serve clients. */
   record UpToDate() implements PeerMessage {}
 
   /**
-   * The leader is alive (PING).
+   * PING: the leader's heartbeat.
    *
-   * @param zxid the last one that it has proposed
+   * @param zxid the last proposed zxid
    */
   record Ping(long zxid) implements PeerMessage {}
 
-  /** Whether a session is alive (REVALIDATE). */
+  /** REVALIDATE from the leader: reports whether the session is alive. */
   record Revalidated(long sessionId, boolean valid) implements PeerMessage {}
 
-  /** What was committed when the oldest sync was asked for has been sent (SYNC). */
+  /** SYNC: all commits that precede the learner's oldest sync request have been sent. */
   record Synced() implements PeerMessage {}
 }

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a leader has proposed and not committed yet. As every server acknowledges in order, one
- * number for each tells all that it has on stable storage.
+ * The proposals that a leader has not yet committed. Servers acknowledge in zxid order, so one zxid
+ * per server describes everything that it has fsynced.
  */
 final class Proposals {
   private final Deque<Pending> pending = new ArrayDeque<>();
@@ -23,18 +23,18 @@ final class Proposals {
   private record Pending(PlannedTxn txn, Electorate electorate, long atMs) {}
 
   /**
-   * Something is proposed.
+   * Adds a proposal.
    *
-   * @param electorate those who decide about it
+   * @param electorate the quorum that must acknowledge it
    */
   void add(PlannedTxn txn, Electorate electorate, long nowMs) {
     pending.add(new Pending(txn, electorate, nowMs));
   }
 
   /**
-   * The ensemble has changed: those who decide now decide also about what was proposed meanwhile.
-   * Some of those who did before may not answer any more; and whoever leads next has the change,
-   * which goes before, and so needs a quorum of these too.
+   * Moves all outstanding proposals to the quorum of a newly committed config. Voters of the old
+   * config may no longer respond. This is safe because any later leader has the reconfig, which
+   * precedes these proposals, and so also needs a quorum of the new config.
    */
   void decideBy(Electorate electorate) {
     List<Pending> all = List.copyOf(pending);
@@ -46,27 +46,27 @@ final class Proposals {
     return pending.size();
   }
 
-  /** All of them, in order. */
+  /** Returns all outstanding proposals in zxid order. */
   List<PlannedTxn> all() {
     return pending.stream().map(Pending::txn).toList();
   }
 
-  /** Forgets all of them. */
+  /** Removes and returns all outstanding proposals. */
   List<PlannedTxn> drain() {
     List<PlannedTxn> all = all();
     pending.clear();
     return all;
   }
 
-  /** A server's connection is gone: what it has acknowledged it will acknowledge again. */
+  /** Discards the ACKs of a disconnected server, which acknowledges again after it reconnects. */
   void forget(long serverId) {
     ackedUpTo.remove(serverId);
   }
 
   /**
-   * A server has transactions on stable storage.
+   * Records that a server has fsynced all proposals up to {@code zxid}.
    *
-   * @return as {@link #takeCommitted}
+   * @return the newly committed proposals, as for {@link #takeCommitted}
    */
   List<PlannedTxn> onAck(long serverId, long zxid) {
     ackedUpTo.merge(serverId, zxid, Math::max);
@@ -75,8 +75,8 @@ final class Proposals {
   }
 
   /**
-   * Takes what is committed by now, in order; but nothing that comes after a change of the
-   * ensemble, which decides whether it is for this server to commit it.
+   * Removes and returns the proposals that a quorum has acknowledged, in zxid order. It stops after
+   * a reconfig, which determines whether this server may commit the rest.
    */
   List<PlannedTxn> takeCommitted() {
     List<PlannedTxn> committed = new ArrayList<>();
@@ -99,7 +99,10 @@ final class Proposals {
     return committed;
   }
 
-  /** Since when the oldest proposal waits that a server has not acknowledged; or never. */
+  /**
+   * Returns when the oldest proposal that the server has not acknowledged was made, or the default
+   * if there is none.
+   */
   long waitingSinceMs(long serverId, long neverMs) {
     long acked = ackedUpTo.getOrDefault(serverId, -1L);
     for (Pending next : pending) {
@@ -110,7 +113,10 @@ final class Proposals {
     return neverMs;
   }
 
-  /** Who of some servers has the most on stable storage: the one that loses least if it leads. */
+  /**
+   * Returns the server with the highest acknowledged zxid, which loses the fewest proposals as the
+   * next leader, or -1 if none has acknowledged anything.
+   */
   long mostAdvanced(Collection<Long> serverIds) {
     long best = -1;
     long bestZxid = -1;
@@ -124,7 +130,7 @@ final class Proposals {
     return best;
   }
 
-  /** The highest zxid that all servers of some quorum have. */
+  /** Returns the highest zxid that a quorum has acknowledged. */
   private long ackedByQuorum(Electorate electorate) {
     long best = -1;
     for (long candidate : ackedUpTo.values()) {

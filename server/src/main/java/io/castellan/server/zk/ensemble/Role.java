@@ -4,89 +4,94 @@ import io.castellan.server.zk.txn.WriteRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a server is to its ensemble. Owned by the ensemble lane. */
+/**
+ * A server's current role in the ensemble, as a state machine that turns events into steps. Owned
+ * by the ensemble lane.
+ */
 public sealed interface Role permits Standalone, Looking, Leading, Following, Observing {
-  /** The connection of a learner to its leader. */
+  /** The ID of a learner's connection to its leader. */
   long LEADER = 0;
 
   /**
-   * A client of this server wants something changed.
+   * Handles a write from a local client.
    *
-   * @param wallClockMs milliseconds since 1970
+   * @param wallClockMs milliseconds since the Unix epoch
    */
   List<Step> onRequest(WriteRequest request, long wallClockMs);
 
-  /** A client of this server wants to see all that is committed by now. */
+  /** Handles a sync request from a local client. */
   List<Step> onSync(long sessionId, int cxid);
 
-  /** A client has come with a session; {@link Step.SessionChecked} tells whether it is alive. */
+  /**
+   * Revalidates the session of a reconnecting client. {@link Step.SessionChecked} reports the
+   * result.
+   */
   List<Step> onResume(long sessionId, int timeoutMs);
 
   /**
-   * The log of this server is on stable storage.
+   * Handles a completed fsync of the local transaction log.
    *
-   * @param zxid up to and including this transaction
+   * @param zxid the last transaction that is now durable
    */
   List<Step> onForced(long zxid);
 
   /**
-   * A peer has said something.
+   * Handles a message from a peer.
    *
-   * @param connection over which; {@link #LEADER} for a learner
+   * @param connection the connection it arrived on; {@link #LEADER} for a message from the leader
    * @param nowMs the monotonic clock
-   * @param wallClockMs milliseconds since 1970
+   * @param wallClockMs milliseconds since the Unix epoch
    */
   List<Step> onMessage(long connection, PeerMessage message, long nowMs, long wallClockMs);
 
   /**
-   * The log on disk was searched for the last transaction of a learner.
+   * Handles the result of searching the transaction log for a learner's last zxid.
    *
-   * @param found whether it is there, and all that came after it can be read
+   * @param found whether the zxid is in the log and all later transactions can be read
    */
   default List<Step> onLogSearched(long connection, boolean found) {
     return List.of();
   }
 
   /**
-   * A message that is long is under way, and gets on: as good a sign of life as a whole one.
+   * Records progress in the transfer of a large message, which counts as a heartbeat.
    *
-   * @param connection see {@link #onMessage}
+   * @param connection as for {@link #onMessage}
    */
   default void onMoved(long connection, long nowMs) {}
 
-  /** A connection is gone. */
+  /** Handles a closed peer connection. */
   List<Step> onClosed(long connection);
 
-  /** To be called twice a tick. */
+  /** Checks timeouts and sends pings. Called twice per tick. */
   List<Step> onTick(long nowMs);
 
   /**
-   * The role is over, and everything logged is on stable storage: what is to be applied, so that
-   * the tree is as far as the log (Zab 1.0: a vote names the last transaction that was logged).
+   * Returns the steps that bring the tree up to the end of the log, because a vote carries the last
+   * logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
    */
   List<Step> onLeft();
 
-  /** The tree was replaced, while nothing was logged or being logged: go on from its zxid. */
+  /** Continues from the zxid of a replaced tree. No proposal may be outstanding. */
   void onTreeReplaced();
 
-  /** Whether it is for this server to say that a session has expired. */
+  /** Returns whether this server is responsible for expiring sessions. */
   default boolean expiresSessions() {
     return false;
   }
 
-  /** How far this server has come with its leader, or as one. */
   default ZabPhase phase() {
     return ZabPhase.BROADCAST;
   }
 
-  /** Who learns from this server, for those who look at it; null when it leads nobody. */
+  /** Returns the connected learners for monitoring, or null if this role has none. */
   default @Nullable LearnerTable learners() {
     return null;
   }
 
-  /** How many transactions are logged or being logged and not yet committed. */
+  /** Returns the number of transactions that are logged or being logged but not yet committed. */
   int outstanding();
 
-  /** The word that the four-letter words use for this role. */
+  /** Returns the role's name as the four-letter words report it. */
   String mode();
 }

@@ -6,14 +6,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Through which server each session's client is connected, as far as the leader knows.
+ * Tracks which server each session's client is connected to, as far as the leader knows.
  *
- * <p>Why: a client writes through server 1, hears no answer, goes to server 2 with its session, and
- * writes anew. Were the first write still on its way it would come after the second; so what comes
- * from a server that the session has left is refused.
+ * <p>A client may write through server 1, get no response, reconnect to server 2 and write again.
+ * If the first write were still in flight it could be ordered after the second, so requests from a
+ * server that no longer owns the session fail with SESSION_MOVED.
  */
 final class SessionOwners implements SessionCheck {
-  /** The connection of the leader's own clients. */
+  /** The connection ID that stands for the leader's own clients. */
   static final long LOCAL = 0;
 
   private final LiveSessions sessions;
@@ -24,24 +24,22 @@ final class SessionOwners implements SessionCheck {
     this.sessions = sessions;
   }
 
-  /** What is planned from now on was asked for over this connection. */
+  /** Sets the connection from which the next requests to be planned have arrived. */
   void asking(long connection) {
     asking = connection;
   }
 
-  /** A session's client is there now. */
   void set(long sessionId, long connection) {
     owners.put(sessionId, connection);
   }
 
-  /** The session has ended. */
   void remove(long sessionId) {
     owners.remove(sessionId);
   }
 
   /**
-   * One that is not known here may be another server's alone, or may have ended a moment ago: then
-   * nobody would ever delete its node.
+   * Rejects an unknown session as the owner of an ephemeral node. It may be local to another server
+   * or may have just closed, and then the node would never be deleted.
    */
   @Override
   public KeeperError checkOwner(long sessionId) {
@@ -50,12 +48,14 @@ final class SessionOwners implements SessionCheck {
         : KeeperError.SESSION_EXPIRED;
   }
 
-  /** For the planner: whether a session may change something, from where it is asked now. */
+  /**
+   * Checks that the session is alive and is owned by the connection that sent the current request.
+   */
   @Override
   public KeeperError check(long sessionId) {
     KeeperError alive = sessions.check(sessionId);
     if (alive != KeeperError.OK || !sessions.isGlobal(sessionId)) {
-      return alive; // one that a single server knows cannot move
+      return alive; // a local session cannot move
     }
     Long owner = owners.putIfAbsent(sessionId, asking);
     return owner == null || owner == asking ? KeeperError.OK : KeeperError.SESSION_MOVED;

@@ -11,9 +11,10 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * An ensemble of one: a quorum is this server's own log. Owned by the ensemble lane.
+ * The role of a standalone server, which commits a transaction once its own log is fsynced. Owned
+ * by the ensemble lane.
  *
- * <p>zxids go on from the last one of the log, in whatever epoch that was, as on a stock server.
+ * <p>As in Apache ZooKeeper, zxids continue from the last logged zxid, whatever its epoch.
  */
 public final class Standalone implements Role {
   private final TxnPlanner planner;
@@ -24,7 +25,9 @@ public final class Standalone implements Role {
   private long lastZxid;
 
   /**
-   * @param tree the recovered tree; everything in the log is applied to it
+   * Creates the role.
+   *
+   * @param tree the recovered tree, with the whole transaction log applied
    */
   public Standalone(TxnPlanner planner, ZnodeTree tree, LiveSessions sessions) {
     this.planner = planner;
@@ -41,7 +44,9 @@ public final class Standalone implements Role {
     return List.of(new Step.LogPlanned(proposal));
   }
 
-  /** What is committed is applied here, always. */
+  /**
+   * Completes at once, because a standalone server has always applied everything that is committed.
+   */
   @Override
   public List<Step> onSync(long sessionId, int cxid) {
     return List.of(new Step.SyncDone());

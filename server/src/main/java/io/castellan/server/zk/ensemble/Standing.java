@@ -1,16 +1,15 @@
 package io.castellan.server.zk.ensemble;
 
 /**
- * What a server has when it takes up a role.
+ * A server's epochs and zxid range at the moment it assumes a role.
  *
- * @param serverId its number in the ensemble
- * @param acceptedEpoch the highest epoch that it has promised to a leader, on stable storage
- * @param currentEpoch the epoch whose history it has, on stable storage
- * @param lastZxid the last transaction in its log, which is also the last one in its tree
- * @param oldestZxid the last transaction of the oldest snapshot on its disk: before that it cannot
- *     go back
- * @param startsAnew whether it has been told to go back further, and so needs all of its leader's
- *     history
+ * @param serverId the server's ID
+ * @param acceptedEpoch the highest epoch that it has accepted from a leader, as persisted
+ * @param currentEpoch the epoch of the last NEWLEADER that it accepted, as persisted
+ * @param lastZxid the last zxid in its log, which is also the last zxid in its tree
+ * @param oldestZxid the zxid of its oldest snapshot, before which it cannot truncate
+ * @param startsAnew whether it received a TRUNC that it could not apply and so needs the leader's
+ *     entire history
  */
 public record Standing(
     long serverId,
@@ -19,15 +18,15 @@ public record Standing(
     long lastZxid,
     long oldestZxid,
     boolean startsAnew) {
-  /** Whether another's history is ahead of this one (Zab 1.0, discovery). */
+  /** Returns whether another server's history is more recent than this one (Zab 1.0, discovery). */
   boolean isBehind(long otherCurrentEpoch, long otherLastZxid) {
     return otherCurrentEpoch > currentEpoch
         || (otherCurrentEpoch == currentEpoch && otherLastZxid > lastZxid);
   }
 
-  /** Says in which way a learner is ahead. */
+  /** Describes a learner that is ahead of this server, as the reason for dropping it. */
   String tellAhead(PeerMessage.EpochPromise promise) {
-    return " is ahead of its leader, epoch "
+    return " is ahead of the leader, with currentEpoch "
         + promise.currentEpoch()
         + " zxid "
         + Zxid.hex(promise.lastZxid())

@@ -7,105 +7,115 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
- * One thing that must happen. Steps are carried out in the order in which a role returns them, over
- * all its returns, and <em>one that waits for the disk holds up all that come after it</em>: a
- * message that follows a file is not sent before that file is on stable storage.
+ * An action that a role requires. Steps execute in the order in which the role returns them, across
+ * calls, and <em>a step that waits for the disk blocks all later steps</em>. A message that follows
+ * a file write is therefore not sent until that file is durable.
  */
 public sealed interface Step {
-  /** A transaction that was planned here goes to the log; {@link Role#onForced} tells when. */
+  /**
+   * Appends a locally planned transaction to the log. {@link Role#onForced} reports when it is
+   * durable.
+   */
   record LogPlanned(PlannedTxn txn) implements Step {}
 
-  /** A transaction that a leader planned goes to the log; {@link Role#onForced} tells when. */
+  /**
+   * Appends a transaction from the leader to the log. {@link Role#onForced} reports when it is
+   * durable.
+   */
   record Log(LoggedTxn txn) implements Step {}
 
-  /** Transactions that were planned here are applied; then their clients may be answered. */
+  /** Applies locally planned transactions, after which their clients may get responses. */
   record Commit(List<PlannedTxn> txns) implements Step {}
 
-  /** A transaction that a leader planned is applied; then its client may be answered. */
+  /** Applies a transaction from the leader, after which its client may get a response. */
   record Apply(LoggedTxn txn) implements Step {}
 
-  /** Waits for the disk: everything logged is on stable storage. */
+  /** Fsyncs the transaction log. Blocks later steps. */
   record Force() implements Step {}
 
-  /** Waits for the disk: the epoch that was promised to a leader. */
+  /** Persists acceptedEpoch. Blocks later steps. */
   record WriteAcceptedEpoch(long epoch) implements Step {}
 
-  /** Waits for the disk: the epoch whose history this server has. */
+  /** Persists currentEpoch. Blocks later steps. */
   record WriteCurrentEpoch(long epoch) implements Step {}
 
-  /** Waits for the disk: forgets, in log and tree, what comes after a transaction. */
+  /** Discards all transactions after {@code zxid} from the log and the tree. Blocks later steps. */
   record TruncateTo(long zxid) implements Step {}
 
-  /** Waits for the disk: a leader's state takes the place of log and tree. */
+  /** Replaces the log and the tree with the leader's snapshot. Blocks later steps. */
   record Install(SnapshotImage image) implements Step {}
 
-  /** Waits for the disk: a configuration that is proposed. */
+  /** Persists a proposed config. Blocks later steps. */
   record KeepProposal(Membership next) implements Step {}
 
-  /** Waits for the disk: a configuration that is in force. */
+  /** Persists a config as the active one. Blocks later steps. */
   record Activate(Membership active) implements Step {}
 
   /**
-   * Sends a message, without waiting for it to arrive.
+   * Sends a message without waiting for delivery.
    *
-   * @param to the connections it goes to; a learner has one, {@link Role#LEADER}
+   * @param to the destination connections; {@link Role#LEADER} for a learner's connection to its
+   *     leader
    */
   record Send(List<Long> to, PeerMessage message) implements Step {}
 
   /**
-   * Looks for a transaction in the log on disk, while everything else goes on; {@link
-   * Role#onLogSearched} tells.
+   * Searches the transaction log for a zxid without blocking later steps. {@link
+   * Role#onLogSearched} reports the result.
    *
-   * @param connection of the learner whose last transaction it is
+   * @param connection the learner whose last zxid is searched for
    */
   record SearchLog(long connection, long zxid) implements Step {}
 
   /**
-   * Sends a learner committed transactions from the log on disk, before whatever it is sent after
-   * this; the next steps do not wait for it.
+   * Streams committed transactions from the transaction log to a learner, ahead of any later
+   * message to it. Does not block later steps.
    *
-   * @param afterZxid the last one that it has
-   * @param untilZxid the first one that it is not sent, which is in the log too
+   * @param afterZxid the learner's last zxid, exclusive
+   * @param untilZxid the first zxid not to send, which is also in the log
    */
   record SendLogged(long connection, long afterZxid, long untilZxid) implements Step {}
 
-  /** Closes the connection of a learner. */
+  /** Closes a learner's connection. */
   record Drop(long connection, String why) implements Step {}
 
   /**
-   * The ensemble is established, for this server: from now on it serves clients.
+   * Starts serving clients now that the leader is established.
    *
-   * @param epoch of the leader
-   * @param lastZxid the zxid of the tree from now on; a leader's is the first of its epoch, a
-   *     learner's stays {@link #AS_IT_IS}
+   * @param epoch the leader's epoch
+   * @param lastZxid the tree's new zxid: the first zxid of the epoch on a leader, {@link #AS_IT_IS}
+   *     on a learner
    */
   record Serve(long epoch, long lastZxid) implements Step {
-    /** The tree is at its last transaction. */
+    /** Leaves the tree's zxid at its last transaction. */
     public static final long AS_IT_IS = -1;
   }
 
-  /** This server's history cannot be mended; the next leader is asked for all of its own. */
+  /**
+   * Requests the entire history from the next leader, because the local history cannot be truncated
+   * far enough.
+   */
   record StartAnew() implements Step {}
 
-  /** The role is over; the server looks for a leader. */
+  /** Ends the role and starts a leader election. */
   record Leave(String why) implements Step {}
 
   /**
-   * The role is over, because the leader is in an epoch before that of this server's history.
+   * Ends the role because the leader's epoch is lower than this server's currentEpoch.
    *
-   * @param epoch the leader's
+   * @param epoch the leader's epoch
    */
   record LeaveAsStranger(long epoch) implements Step {}
 
   /**
-   * The role is over, and another one begins without an election: the leader that has changed the
-   * ensemble has said who leads next.
+   * Ends the role and starts the next one without an election, under the leader that a reconfig
+   * designated.
    */
   record GoOnWith(long leader) implements Step {}
 
-  /** The oldest sync that a client of this server waits for is done. */
+  /** Completes the oldest pending sync request of a local client. */
   record SyncDone() implements Step {}
 
-  /** Whether a session that a client of this server has come with is alive. */
+  /** Reports whether the session of a reconnecting local client is alive. */
   record SessionChecked(long sessionId, boolean valid) implements Step {}
 }

@@ -1,14 +1,14 @@
 package io.castellan.server.zk.ensemble;
 
 /**
- * How many observers may be brought up to date at a time, lest those who vote have to wait; these
- * are never kept waiting themselves.
+ * Limits on concurrent observer syncs, so that observers cannot delay voters. Follower syncs are
+ * never limited.
  *
- * @param snapshots how many by the whole state ({@code leader.maxConcurrentSnapSyncs})
- * @param diffs how many by what they lack ({@code leader.maxConcurrentDiffSyncs})
+ * @param snapshots the limit for SNAP syncs ({@code leader.maxConcurrentSnapSyncs})
+ * @param diffs the limit for DIFF and TRUNC syncs ({@code leader.maxConcurrentDiffSyncs})
  */
 public record SyncLimits(int snapshots, int diffs) {
-  /** Those of a stock server. */
+  /** Apache ZooKeeper's defaults. */
   public static final SyncLimits STOCK = new SyncLimits(10, 100);
 
   int of(SyncPlan.Kind kind) {

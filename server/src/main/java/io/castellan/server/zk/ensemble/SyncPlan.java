@@ -4,14 +4,14 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
- * How a learner gets the leader's history: what it lacks, what it has too much cut off, or all
- * anew. The rules are those of stock's leader since 3.5, so that mixed ensembles behave alike.
+ * The choice between DIFF, TRUNC and SNAP for one learner. It follows the rules of Apache ZooKeeper
+ * 3.5 and later, so that mixed ensembles behave consistently.
  *
- * @param kind what is done
- * @param zxid with DIFF the last transaction of the leader, or of the learner when it lacks none;
- *     with TRUNC the last one that it keeps; with SNAP the last one in the leader's tree
- * @param txns what is sent after it
- * @param begunOnDisk whether what comes before them is sent from the log on disk
+ * @param kind the sync mode
+ * @param zxid for DIFF, the leader's last zxid, or the learner's if it lacks nothing; for TRUNC,
+ *     the last zxid to keep; for SNAP, the last zxid in the leader's tree
+ * @param txns the transactions sent after the DIFF, TRUNC or SNAP packet
+ * @param begunOnDisk whether earlier transactions are first sent from the transaction log
  */
 record SyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean begunOnDisk) {
   enum Kind {
@@ -24,23 +24,27 @@ record SyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean begunOnDisk)
     this(kind, zxid, txns, false);
   }
 
-  /** Whether what a learner lacks begins before what is known, and perhaps not before the log. */
+  /**
+   * Returns whether the learner's last zxid precedes the committed log and so may be in the
+   * transaction log.
+   */
   static boolean mayBeOnDisk(long learnerZxid, CommittedLog log) {
     return learnerZxid > 0 && !log.isEmpty() && learnerZxid < log.firstZxid();
   }
 
-  /** The plan for a learner whose last transaction is in the log on disk. */
+  /** Returns the plan for a learner whose last zxid was found in the transaction log. */
   static SyncPlan fromDisk(CommittedLog log) {
     return new SyncPlan(Kind.DIFF, log.lastZxid(), log.from(log.firstZxid()), true);
   }
 
   /**
-   * Decides by what is known.
+   * Chooses a plan from the in-memory committed log alone.
    *
-   * @param learnerZxid the last transaction in the learner's log
-   * @param lastZxid the last one that the leader has committed, or that its tree begins with
-   * @param log the last ones that the leader has committed
-   * @param forceSnapshot whether all learners get all ({@code zookeeper.forceSnapshotSync})
+   * @param learnerZxid the last zxid in the learner's log
+   * @param lastZxid the leader's last committed zxid, or the zxid that its tree started from
+   * @param log the leader's recently committed transactions
+   * @param forceSnapshot whether every learner is synced with SNAP ({@code
+   *     zookeeper.forceSnapshotSync})
    */
   static SyncPlan of(long learnerZxid, long lastZxid, CommittedLog log, boolean forceSnapshot) {
     if (forceSnapshot) {
@@ -50,13 +54,14 @@ record SyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean begunOnDisk)
       return new SyncPlan(Kind.DIFF, learnerZxid, List.of());
     }
     if (!log.isEmpty() && log.lastZxid() != lastZxid && !Zxid.isFirst(lastZxid)) {
-      return snap(lastZxid); // it does not reach to the end of the tree, so it says nothing of it
+      // the committed log ends before the tree does, so it cannot be used
+      return snap(lastZxid);
     }
     long first = log.isEmpty() ? lastZxid : log.firstZxid();
     long last = log.isEmpty() ? lastZxid : log.lastZxid();
     if (learnerZxid > last && !Zxid.isFirst(learnerZxid)) {
-      // No log has a transaction of the number that an epoch begins with: told to cut behind it, a
-      // stock learner would keep the one after it.
+      // No log contains the first zxid of an epoch. Given a TRUNC to that zxid, an Apache ZooKeeper
+      // learner would keep the transaction after it.
       return Zxid.isFirst(last) ? snap(lastZxid) : new SyncPlan(Kind.TRUNC, last, List.of());
     }
     if (learnerZxid < first || learnerZxid > last) {
@@ -65,7 +70,7 @@ record SyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean begunOnDisk)
     return walk(learnerZxid, lastZxid, log);
   }
 
-  /** The learner's last transaction lies between the first and the last one that are known. */
+  /** Chooses a plan for a learner whose last zxid lies within the range of the committed log. */
   private static SyncPlan walk(long learnerZxid, long lastZxid, CommittedLog log) {
     List<LoggedTxn> from = log.from(learnerZxid);
     if (from.isEmpty()) {
@@ -76,18 +81,18 @@ record SyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean begunOnDisk)
       return new SyncPlan(Kind.DIFF, log.lastZxid(), from.subList(1, from.size()));
     }
     if (Zxid.isFirst(learnerZxid)) {
-      // It has led, or followed, an epoch in which nothing was written: it lacks, and has no more.
+      // The learner took part in an epoch without writes, so it has nothing to truncate.
       return new SyncPlan(Kind.DIFF, log.lastZxid(), from);
     }
     long before = log.lastBefore(learnerZxid);
     if (before < 0 || Zxid.epoch(next) != Zxid.epoch(learnerZxid)) {
-      // Its log must not be cut where an epoch ends: what it has may differ long before.
+      // Never truncate across an epoch boundary: the histories may have diverged much earlier.
       return snap(lastZxid);
     }
     return new SyncPlan(Kind.TRUNC, before, from);
   }
 
-  /** The whole tree, and what is committed and not applied to it yet. */
+  /** Returns a SNAP plan that also sends the committed transactions not yet applied to the tree. */
   static SyncPlan snap(long treeZxid, CommittedLog log) {
     return new SyncPlan(Kind.SNAP, treeZxid, log.from(treeZxid + 1));
   }

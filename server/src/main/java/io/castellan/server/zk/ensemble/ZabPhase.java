@@ -2,18 +2,18 @@ package io.castellan.server.zk.ensemble;
 
 import java.util.Locale;
 
-/** How far a server has come with its leader, or as one, in stock's words. */
+/** The phase of the Zab protocol that a server is in, named as in Apache ZooKeeper. */
 public enum ZabPhase {
-  /** There is no leader yet. */
+  /** No leader has been elected yet. */
   ELECTION,
-  /** A quorum agrees on an epoch. */
+  /** A quorum is agreeing on the new epoch. */
   DISCOVERY,
-  /** A quorum gets the same history. */
+  /** A quorum is syncing to the leader's history. */
   SYNCHRONIZATION,
-  /** Writes go on. */
+  /** The leader is established and commits writes. */
   BROADCAST;
 
-  /** As texts have it. */
+  /** Returns the lower-case name used in monitoring output. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -1,19 +1,18 @@
 /**
- * What a server is to its ensemble, as state machines (Zab 1.0): requests, messages,
- * acknowledgements and the time come in, and what must happen comes out, in order, as {@link
- * io.castellan.server.zk.ensemble.Step}s.
+ * The roles of a server in its ensemble, as state machines (Zab 1.0). Requests, messages,
+ * acknowledgements and the time go in, and an ordered list of {@link
+ * io.castellan.server.zk.ensemble.Step}s comes out.
  *
- * <p>Core: no clock, no file, no thread; the ensemble lane drives it and carries out what it
- * returns. The order of the steps is the protocol: a promise, an acknowledgement or a vote stands
- * behind the disk steps that make it true, and whoever carries steps out lets none overtake another
- * that waits for the disk. So the whole of it runs in simulation, crashes between any two steps
- * included.
+ * <p>This package has no clock, I/O or threads: the ensemble lane drives it and executes the steps.
+ * The order of the steps is the protocol. An ACKEPOCH, an ACK or a vote follows the disk steps that
+ * make it true, and the executor never lets a step overtake one that waits for the disk. The whole
+ * protocol therefore runs in simulation, including crashes between any two steps.
  *
- * <p>What looks wrong and is right: a learner holds all of its leader's history in memory until it
- * is complete, for half of a history must never be on its disk beside an epoch that claims the
- * whole; a server that leaves its role applies what was logged and not committed, for the log is
- * what it votes with; and a server alone is a role of its own, because it goes on in whatever epoch
- * its log ends with, as a stock one does.
+ * <p>Surprising decisions: a learner buffers the leader's history in memory until NEWLEADER,
+ * because a partial history must never be on disk beside a currentEpoch that claims all of it. A
+ * server that leaves its role applies transactions that are logged but not committed, because its
+ * vote is based on its log. Standalone mode is a separate role, because it continues in the epoch
+ * of its last logged transaction, as Apache ZooKeeper does.
  */
 @NullMarked
 package io.castellan.server.zk.ensemble;

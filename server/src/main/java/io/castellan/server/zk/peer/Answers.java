@@ -7,8 +7,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Who waits for what to be applied: writes that were planned here are known by their zxid, those
- * that a leader has yet to plan by session and request. Owned by the ensemble lane.
+ * The callbacks of writes that have not been applied yet. Locally planned writes are matched by
+ * zxid, and writes forwarded to the leader by session and cxid. Owned by the ensemble lane.
  */
 final class Answers {
   private final Deque<Waiting> planned = new ArrayDeque<>();
@@ -24,7 +24,6 @@ final class Answers {
     forwarded.add(request, completion);
   }
 
-  /** What was asked of a leader. */
   Forwarded forwarded() {
     return forwarded;
   }
@@ -39,7 +38,7 @@ final class Answers {
     }
   }
 
-  /** The role is over, and with it what was asked. */
+  /** Fails all pending requests when the role ends. */
   void clear() {
     List<Waiting> lost = List.copyOf(planned);
     planned.clear();

@@ -4,24 +4,23 @@ import io.castellan.server.config.ZooFlush;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long writes wait in the log for others, so that one force serves them all. Owned by the
- * txnlog lane.
+ * Decides how long to delay an fsync of the transaction log so that it covers more writes. Owned by
+ * the txnlog lane.
  *
- * <p>Where writes meet others on their way to the disk, a force is put off until three times as
- * long as one takes has passed since the last, three quarters of a millisecond at most: half the
- * system calls and wake-ups of threads are spared, for a delay that no client can tell from a busy
- * disk's. One that sends each write after the answer to the last meets nobody and never waits; nor
- * do many at once, who keep each other company anyway.
+ * <p>When writes are concurrent, an fsync is delayed until three average fsync times have passed
+ * since the previous one, up to 750 microseconds. This saves system calls and thread wake-ups at a
+ * latency comparable to a busy disk's. A single synchronous client never waits, and neither does a
+ * large batch.
  */
 public final class Company {
-  /** Who is to be forced with this many has nothing more to gain. */
+  /** Batch size at which the fsync is no longer delayed. */
   static final int ENOUGH = 8;
 
   static final long MOST_NANOS = TimeUnit.MICROSECONDS.toNanos(750);
 
   private static final int FORCES = 3;
 
-  /** How many others a write must meet on average. */
+  /** Average number of concurrent writes per fsync below which there is no delay. */
   private static final double EXPECTED = 0.5;
 
   private static final int WEIGHT = 16;
@@ -32,15 +31,15 @@ public final class Company {
   private long forceNanos;
   private long forcedNanos;
 
-  /** Company as configured, or if nothing is, as it pays. */
+  /** Uses {@code flushDelay} if it is configured, and the adaptive delay otherwise. */
   public Company(ZooFlush told) {
     this.told = told;
   }
 
   /**
-   * How long to wait for further writes now; 0 or less for not at all.
+   * Returns how long to wait for more writes; 0 or less means no wait.
    *
-   * @param count how many writes, or groups of them, wait to be forced
+   * @param count the number of writes or batches waiting for the fsync
    * @param nowNanos the monotonic clock
    */
   long waitNanos(int count, long nowNanos) {
@@ -56,21 +55,21 @@ public final class Company {
     return Math.min(FORCES * forceNanos, MOST_NANOS) - sinceNanos;
   }
 
-  /** Whether so many writes are not to wait for what else there is to be appended. */
+  /** Returns whether the batch has reached {@code maxBatchSize} and must be fsynced now. */
   boolean isFull(int count) {
     return count >= told.maxCount();
   }
 
-  /** Writes that came together were appended. */
+  /** Counts one appended batch. */
   void onAppended() {
     arrivals++;
   }
 
   /**
-   * What was appended is forced.
+   * Updates the moving averages after an fsync.
    *
-   * @param tookNanos how long that took
-   * @param queued how many groups of writes have come meanwhile
+   * @param tookNanos the duration of the fsync
+   * @param queued the number of batches that arrived during it
    * @param nowNanos the monotonic clock
    */
   void onForced(long tookNanos, int queued, long nowNanos) {

@@ -2,15 +2,17 @@ package io.castellan.server.zk.peer;
 
 import io.castellan.server.zk.txn.PlannedTxn;
 
-/** Whoever waits for a write. */
+/** Receives the outcome of a write. */
 @FunctionalInterface
 public interface Completion {
-  /** Nobody waits. */
+  /** A callback that ignores the outcome. */
   Completion NOBODY = planned -> {};
 
-  /** The write is in the tree, or has failed for good. On the ensemble lane. */
+  /**
+   * Called on the ensemble lane when the write has been applied, possibly as an error transaction.
+   */
   void onApplied(PlannedTxn planned);
 
-  /** Nobody will tell what has become of the write: its leader is gone. On the ensemble lane. */
+  /** Called on the ensemble lane when the outcome is unknown because the leader was lost. */
   default void onLost() {}
 }

@@ -30,9 +30,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives the ensemble's core: takes writes, has them logged, applies what is committed, tells the
- * watchers, and completes the writes. Owned by the ensemble lane, as is everything that it hands
- * out.
+ * Drives the current Zab role: accepts writes, has them logged, applies commits, triggers watches
+ * and completes the writes. This object and everything that it exposes are owned by the ensemble
+ * lane.
  */
 public final class Ensemble {
   private final Lane lane;
@@ -48,7 +48,7 @@ public final class Ensemble {
   private final ThrottleMetrics throttleMetrics;
   private final Answers answers = new Answers();
 
-  /** Steps that wait for their turn, and for the disk. */
+  /** Steps waiting to be executed, possibly behind a disk operation. */
   private final Deque<Step> steps = new ArrayDeque<>();
 
   private @Nullable MemberSteps member;
@@ -59,9 +59,11 @@ public final class Ensemble {
   private boolean readOnly;
 
   /**
+   * Creates the driver.
+   *
    * @param lane the ensemble lane, not yet started
-   * @param txnlog the lane of the log, not yet started
-   * @param onSessionClosed told, on the lane, that a session has ended
+   * @param txnlog the transaction log lane, not yet started
+   * @param onSessionClosed notified on the ensemble lane when a session closes
    */
   public Ensemble(
       Lane lane,
@@ -97,7 +99,7 @@ public final class Ensemble {
     this.outbound = new Outbound(lane, logProxy);
   }
 
-  /** Begin to expire sessions, each with its full timeout before it. On the lane. */
+  /** Starts session expiry and gives every session its full timeout. Runs on the ensemble lane. */
   public void start() {
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
@@ -112,45 +114,39 @@ public final class Ensemble {
         .start();
   }
 
-  /** What this lane counts. */
   public LaneMetrics metrics() {
     return metrics;
   }
 
-  /** What it counts of clients that are kept waiting. */
   public ThrottleMetrics throttleMetrics() {
     return throttleMetrics;
   }
 
-  /** The lane. */
   public Lane lane() {
     return lane;
   }
 
-  /** The applied state. */
+  /** Returns the data tree, which reflects all applied transactions. */
   public ZnodeTree tree() {
     return tree;
   }
 
-  /** Who watches what on this server. */
   public WatchTable watches() {
     return watches;
   }
 
-  /** Which sessions are alive. */
   public SessionTracker sessions() {
     return sessions;
   }
 
-  /** What this server is to its ensemble. */
   public Role role() {
     return role;
   }
 
-  /** Change something; the completion is called once the change is in the tree. */
+  /** Submits a write. The callback runs once the write is applied to the tree. */
   public void propose(WriteRequest request, Completion completion) {
     if (!serving) {
-      completion.onLost(); // it was asked of a server that is about to close the connection
+      completion.onLost(); // the server is about to close the client's connection
       return;
     }
     List<Step> asked = role.onRequest(request, lane.clock().wallClockMs());
@@ -164,13 +160,14 @@ public final class Ensemble {
   }
 
   /**
-   * End a session, for whatever reason.
+   * Proposes a closeSession, whether the client requested it or the session expired.
    *
-   * @param session one that is not closing yet
+   * @param session a session that is not already closing
    */
   public void closeSession(Session session, int cxid, Completion completion) {
     if (!serving) {
-      completion.onLost(); // nothing would be proposed, and a closing session never expires
+      // nothing would be proposed, and a session marked as closing never expires
+      completion.onLost();
       return;
     }
     long startNanos = lane.clock().nanoTime();
@@ -180,15 +177,19 @@ public final class Ensemble {
   }
 
   /**
-   * Take over another state, which is on the disk as a snapshot already: while no write is on its
-   * way, and no client connected. Its sessions begin anew, each with its full timeout.
+   * Replaces the tree with a restored one that is already on disk as a snapshot, and rolls the log.
+   * No write may be in flight and no client connected. Every restored session gets its full
+   * timeout.
    */
   public void takeOver(ZnodeTree other, long zxid) {
     become(other, zxid);
     logProxy.roll();
   }
 
-  /** Have another state, which the disk has already, and which the log goes on from. */
+  /**
+   * Replaces the tree and the sessions with a state that is already on disk and from which the log
+   * continues.
+   */
   public void become(ZnodeTree other, long zxid) {
     for (Long id : List.copyOf(tree.sessions().keySet())) {
       sessions.remove(id);
@@ -200,10 +201,10 @@ public final class Ensemble {
   }
 
   /**
-   * A client wants to see all that is committed in the ensemble by now.
+   * Submits a client's sync request.
    *
-   * @param then called once this server has applied it
-   * @param lost called instead when the leader is gone first
+   * @param then called once this server has applied everything committed so far
+   * @param lost called instead if the leader is lost first
    */
   public void sync(long sessionId, int cxid, Runnable then, Runnable lost) {
     answers.forwarded().addSync(then, lost);
@@ -211,41 +212,40 @@ public final class Ensemble {
   }
 
   /**
-   * A client has come with a session and its password.
+   * Asks the leader whether the session of a reconnecting client is alive.
    *
-   * @param answer told whether the session is alive, as its leader knows it
+   * @param answer receives the result
    */
   public void resume(long sessionId, int timeoutMs, Forwarded.SessionAnswer answer) {
     answers.forwarded().addResume(sessionId, answer);
     carryOut(role.onResume(sessionId, timeoutMs));
   }
 
-  /** How many clients wait to hear whether their session is alive. */
+  /** Returns the number of session revalidations that are waiting for the leader. */
   public int pendingResumes() {
     return answers.forwarded().pendingResumes();
   }
 
-  /** Whether there is a leader, and writes go on. */
+  /** Returns whether there is an established leader, so that writes can proceed. */
   public boolean isServing() {
     return serving;
   }
 
-  /** Whether clients may be let in. */
   public boolean isOpen() {
     return open;
   }
 
-  /** Whether only those may that asked for no more than reading. */
+  /** Returns whether the server accepts only read-only clients. */
   public boolean isReadOnly() {
     return readOnly;
   }
 
-  /** The word that the four-letter words use for what this server is. */
+  /** Returns the server's mode as the four-letter words report it. */
   public String mode() {
     return readOnly ? "read-only" : role.mode();
   }
 
-  /** All servers are to know a session that only this one knows. */
+  /** Upgrades a local session to a global one. */
   public void upgrade(Session session) {
     sessions.setGlobal(session);
     propose(
@@ -258,25 +258,24 @@ public final class Ensemble {
         Completion.NOBODY);
   }
 
-  /** A session that only this server knows has ended. */
+  /** Closes a local session, which needs no transaction. */
   public void endLocalSession(Session session) {
     sessions.remove(session.id());
     onSessionClosed.onSessionClosed(session.id(), List.of());
   }
 
-  /** The other servers; null when there are none. */
+  /** Returns the monitoring view of the ensemble, or null in standalone mode. */
   public @Nullable Peers peers() {
     return peers;
   }
 
-  /** Whether there are no other servers. */
   public boolean isAlone() {
     return member == null;
   }
 
   /**
-   * This server is one of an ensemble, and serves nobody until it is told to. Before the lane
-   * starts.
+   * Switches to quorum mode, in which no client is served until a role is established. Must be
+   * called before the lane starts.
    */
   public void joinEnsemble(MemberSteps steps, Peers others) {
     member = steps;
@@ -286,7 +285,7 @@ public final class Ensemble {
     role = new Looking();
   }
 
-  /** Be something else to the ensemble from now on; clients are let in by {@link #serve}. */
+  /** Switches to a new role. Clients are not accepted until {@link #serve} is called. */
   public void take(Role next) {
     role = next;
     stopServing();
@@ -295,27 +294,29 @@ public final class Ensemble {
   }
 
   /**
-   * Do something on the txnlog lane, after all that was logged is forced. On the ensemble lane.
+   * Runs a task on the txnlog lane after everything logged so far is fsynced. Called on the
+   * ensemble lane.
    *
-   * @param onDisk returns what is then to be done on the ensemble lane
-   * @param next what comes after that
+   * @param onDisk the task, which returns a follow-up to run on the ensemble lane
+   * @param next runs after the follow-up
    */
   public void onLogLane(Supplier<Runnable> onDisk, Runnable next) {
-    outbound.release(); // before a change of the ensemble too: who leads next has to know it all
+    // also needed before a reconfig, because the next leader must have every proposal
+    outbound.release();
     logProxy.afterwards(onDisk, next);
   }
 
-  /** Whether a transaction that this server has planned waits for others, and its proposal too. */
+  /** Returns whether a locally planned transaction and its proposal are being held for batching. */
   public boolean isWaiting(long zxid) {
     return outbound.isWaiting(zxid);
   }
 
-  /** The next transaction starts a new file of the log. */
+  /** Starts a new log file with the next transaction. */
   public void rollLog() {
     logProxy.roll();
   }
 
-  /** Do something once all steps that were decided are carried out. */
+  /** Runs the task once all pending steps have executed. */
   public void afterSteps(Runnable task) {
     if (steppingOrWaiting) {
       lane.schedule(1, () -> afterSteps(task));
@@ -324,7 +325,7 @@ public final class Ensemble {
     }
   }
 
-  /** Let no client in, and hear none of those that are. */
+  /** Stops accepting clients and processing the requests of connected ones. */
   public void stopServing() {
     serving = false;
     open = false;
@@ -332,9 +333,9 @@ public final class Ensemble {
   }
 
   /**
-   * Serve, with each session's full timeout before it.
+   * Starts serving and gives every session its full timeout.
    *
-   * @param letIn whether clients are let in
+   * @param letIn whether to accept client connections
    */
   public void serve(boolean letIn) {
     serving = true;
@@ -342,18 +343,18 @@ public final class Ensemble {
     sessions.restart(tree.sessions(), lane.clock().monotonicMs());
   }
 
-  /** Let those in who only want to read, while there is no leader. */
+  /** Accepts read-only clients while there is no leader. */
   public void serveReaders() {
     open = true;
     readOnly = true;
   }
 
-  /** The state for a snapshot. */
+  /** Returns an immutable image of the tree and the sessions. */
   public SnapshotImage snapshotImage() {
     return new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
-  /** Carry out what a role has decided, after what it has decided before. */
+  /** Queues a role's steps behind any earlier ones and executes them. */
   public void carryOut(List<Step> decided) {
     for (int i = 0; i < decided.size(); i++) {
       steps.add(decided.get(i));
@@ -363,7 +364,10 @@ public final class Ensemble {
     }
   }
 
-  /** A step may lead to further ones, by an answered client that asks again: they come after it. */
+  /**
+   * Executes queued steps in order. Steps that are added meanwhile, for example by a client's next
+   * request, go to the end of the queue.
+   */
   private void step() {
     steppingOrWaiting = true;
     for (Step next = steps.poll(); next != null; next = steps.poll()) {
@@ -381,7 +385,7 @@ public final class Ensemble {
       } else if (next instanceof Step.SessionChecked checked) {
         answers.forwarded().onSessionChecked(checked.sessionId(), checked.valid());
       } else if (member != null && !member.begin(next, this::step)) {
-        return; // the rest waits for it
+        return; // later steps wait for this one
       }
     }
     steppingOrWaiting = false;
@@ -395,7 +399,7 @@ public final class Ensemble {
     outbound.onCommitted(tree.lastZxid());
   }
 
-  /** Leaders since 3.6 say what their tree is after each transaction. */
+  /** Compares the tree's digest with the one that leaders since 3.6 send with each transaction. */
   private void compare(LoggedTxn txn) {
     TxnDigest leaders = txn.digest();
     if (leaders != null && !tree.compare(leaders) && member != null) {
@@ -444,12 +448,12 @@ public final class Ensemble {
 
   private void takeSnapshot() {
     if (steppingOrWaiting) {
-      return; // the state may be about to be replaced; the next one will do
+      return; // the tree may be about to be replaced, so leave it to the next snapshot
     }
     snapshots.take(snapshotImage());
   }
 
-  /** For the planner: whether a session may change something. */
+  /** Returns OK if the session may write, and SESSION_EXPIRED if it is unknown or closing. */
   public static KeeperError check(SessionTracker sessions, long sessionId) {
     Session session = sessions.find(sessionId);
     return session == null || session.isClosing() ? KeeperError.SESSION_EXPIRED : KeeperError.OK;

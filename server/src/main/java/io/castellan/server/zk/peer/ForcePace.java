@@ -1,24 +1,22 @@
 package io.castellan.server.zk.peer;
 
 /**
- * Whether the log's disk is so quick that forcing it takes less time than handing that over to
- * another thread and back. Told by whoever holds the txnlog lane; {@link #isQuick} is for any
- * thread.
+ * Tracks whether an fsync of the transaction log is faster than a hand-off to another thread and
+ * back. Updated by the thread that holds the txnlog lane; {@link #isQuick} is thread-safe.
  *
- * <p>Whoever forces in passing has others waiting, who want nothing of the disk. So a force that
- * takes long is remembered for a thousand times as long: they wait for slow ones during a
- * thousandth of the time at most.
+ * <p>An event loop that fsyncs inline delays unrelated clients. A slow fsync therefore disables
+ * inline fsyncs for 1000 times its duration, which limits such stalls to 0.1% of the time.
  */
 final class ForcePace {
-  /** About what two wake-ups of threads and the system calls for them cost. */
+  /** The approximate cost of two thread wake-ups and their system calls. */
   static final long QUICK_NANOS = 200_000;
 
-  /** A force that takes as long as this is a slow one. */
+  /** An fsync of at least this duration counts as slow. */
   static final long SLOW_NANOS = 1_000_000;
 
   static final long DOUBT_FACTOR = 1000;
 
-  /** How many forces are watched before anything is said. */
+  /** The number of fsyncs to observe before the disk can count as fast. */
   static final int FIRST_COUNT = 32;
 
   private static final int WEIGHT = 16;
@@ -29,15 +27,15 @@ final class ForcePace {
   private boolean doubted;
   private volatile boolean quick;
 
-  /** Whether a force is expected to take next to no time. */
+  /** Returns whether the next fsync is expected to be fast enough to run inline. */
   boolean isQuick() {
     return quick;
   }
 
   /**
-   * The log was forced.
+   * Records a completed fsync.
    *
-   * @param tookNanos how long it took
+   * @param tookNanos its duration
    * @param nowNanos the monotonic clock
    */
   void onForced(long tookNanos, long nowNanos) {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What was asked of a leader for this server's clients. Writes of a session come back in order, as
- * transactions that name session and request; what comes of the same session through another server
- * stands between them and is passed over. Owned by the ensemble lane.
+ * The requests that this server has forwarded to the leader for its clients. A session's writes
+ * return in order, as transactions that carry the session ID and cxid. Transactions of the same
+ * session that came through another server are skipped. Owned by the ensemble lane.
  */
 public final class Forwarded {
   private final Map<Long, Deque<Write>> writes = new HashMap<>();
@@ -23,10 +23,10 @@ public final class Forwarded {
 
   private record Sync(Runnable then, Runnable lost) {}
 
-  /** Hears whether a session is alive. */
+  /** Receives the result of a session revalidation. */
   @FunctionalInterface
   public interface SessionAnswer {
-    /** The leader has answered. */
+    /** Called with the leader's response. */
     void onChecked(boolean alive);
   }
 
@@ -78,7 +78,7 @@ public final class Forwarded {
     first.onChecked(alive);
   }
 
-  /** The leader is gone, and with it what was asked. */
+  /** Fails or discards all pending requests after the leader is lost. */
   void clear() {
     List<Write> lostWrites = writes.values().stream().flatMap(Deque::stream).toList();
     List<Sync> lostSyncs = List.copyOf(syncs);
@@ -89,7 +89,6 @@ public final class Forwarded {
     lostSyncs.forEach(sync -> sync.lost.run());
   }
 
-  /** How many wait to hear whether their session is alive. */
   int pendingResumes() {
     int count = 0;
     for (Deque<SessionAnswer> waiting : resumes.values()) {

@@ -3,9 +3,9 @@ package io.castellan.server.zk.peer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long threads that have other things to do were held up by a lane that they had borrowed.
- * Whoever holds the lane says when; one other thread takes the sum. Waits that nobody notices do
- * not count, however many they are.
+ * Measures how long event loops were blocked while running a borrowed lane. The lane's holder
+ * records each interval, and one other thread collects the sum. Intervals below 100 ms are ignored,
+ * however many there are.
  */
 final class HeldTime {
   private static final long NOTICED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -15,13 +15,13 @@ final class HeldTime {
   private volatile long totalNanos;
   private long takenNanos;
 
-  /** What may take long begins. By the lane's holder. */
+  /** Marks the start of a blocking operation. Called by the lane's holder. */
   void begin(long nowNanos) {
     sinceNanos = nowNanos;
   }
 
-  /** It is over. By the lane's holder. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one holder at a time writes it
+  /** Marks the end of a blocking operation. Called by the lane's holder. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the lane's current holder writes it
   void end(long nowNanos) {
     long tookNanos = nowNanos - sinceNanos;
     if (tookNanos >= NOTICED_NANOS) {
@@ -30,9 +30,12 @@ final class HeldTime {
     sinceNanos = NOT_HELD;
   }
 
-  /** The time since this was last asked, what still lasts included, in nanoseconds. */
+  /**
+   * Returns the blocked nanoseconds since the last call, including an interval that is still open.
+   */
   long take(long nowNanos) {
-    long total = totalNanos; // first: what ends in between is counted the next time
+    // read first, so an interval that ends between the two reads is counted by the next call
+    long total = totalNanos;
     long since = sinceNanos;
     if (since != NOT_HELD && nowNanos - since >= NOTICED_NANOS) {
       total += nowNanos - since;

@@ -1,15 +1,15 @@
 package io.castellan.server.zk.peer;
 
 /**
- * What has gone to a learner of this server, and come from it.
+ * Statistics of the connection to one learner.
  *
- * @param establishedMs since when it is connected, in milliseconds since 1970
- * @param queuedPackets how many wait to be sent
- * @param queuedBytes how long they are
- * @param received packets
- * @param sent packets
- * @param requests how many of those received were of its clients
- * @param lastZxid the last transaction that it has told of
+ * @param establishedMs when the learner connected, in milliseconds since the Unix epoch
+ * @param queuedPackets the number of packets waiting to be sent
+ * @param queuedBytes their total size
+ * @param received the number of packets received
+ * @param sent the number of packets sent
+ * @param requests the number of forwarded client requests received
+ * @param lastZxid the last zxid that the learner reported
  */
 public record LearnerTraffic(
     long establishedMs,

@@ -2,31 +2,30 @@ package io.castellan.server.zk.peer;
 
 import io.castellan.server.zk.ensemble.Step;
 
-/** Carries out the steps that only a member of an ensemble has to do. */
+/** Executes the steps that occur only in quorum mode, not on a standalone server. */
 public interface MemberSteps {
   /**
-   * Begin a step. On the ensemble lane.
+   * Starts a step. Called on the ensemble lane.
    *
-   * @param next to be called on the ensemble lane once the step is done, if it takes longer than
-   *     this call
-   * @return whether it is done already
+   * @param next to be run on the ensemble lane if the step completes after this call returns
+   * @return whether the step has already completed
    */
   boolean begin(Step step, Runnable next);
 
   /**
-   * The tree is not what the leader says that it is after a transaction. On the ensemble lane.
+   * Reports that the tree's digest differs from the leader's. Called on the ensemble lane.
    *
-   * @param zxid of the transaction, which is applied
+   * @param zxid the transaction that was just applied
    */
   void onDiffering(long zxid);
 
   /**
-   * Send the messages that have collected. On the ensemble lane.
+   * Sends the buffered messages. Called on the ensemble lane.
    *
-   * @param all those too that {@link Ensemble#isWaiting} has kept back
+   * @param all whether to include proposals held for batching; see {@link Ensemble#isWaiting}
    */
   void flush(boolean all);
 
-  /** Run a task after a while, on a thread that others wait for. */
+  /** Runs a task on an event loop after a delay. The task must not block. */
   void later(long nanos, Runnable task);
 }

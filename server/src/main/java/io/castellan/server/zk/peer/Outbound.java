@@ -5,8 +5,8 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What leaves the ensemble lane once it has drained its queue: messages to other servers, and
- * transactions to the log. Owned by the ensemble lane.
+ * Flushes the ensemble lane's output once the lane has drained its queue: messages to other servers
+ * and transactions to the log. Owned by the ensemble lane.
  */
 final class Outbound {
   private final Lane lane;
@@ -21,17 +21,17 @@ final class Outbound {
     lane.onDrained(this::flush);
   }
 
-  /** There are other servers. */
+  /** Switches to quorum mode. */
   void join(MemberSteps others) {
     member = others;
   }
 
-  /** A role begins. */
+  /** Clears the batching state for a new role. */
   void reset() {
     pace.reset();
   }
 
-  /** A transaction that was planned here goes to the log; its proposals may follow. */
+  /** Queues a locally planned transaction for the log. Its proposals are queued afterwards. */
   void log(LoggedTxn txn) {
     log.append(txn);
     if (member != null) {
@@ -39,12 +39,14 @@ final class Outbound {
     }
   }
 
-  /** Whether a transaction that was planned here waits for others, and its proposals with it. */
+  /**
+   * Returns whether a locally planned transaction and its proposals are being held for batching.
+   */
   boolean isWaiting(long zxid) {
     return pace.isWaiting(zxid);
   }
 
-  /** Everything up to a transaction is committed. */
+  /** Records that all transactions up to {@code zxid} are committed. */
   void onCommitted(long zxid) {
     pace.onCommitted(zxid);
   }
@@ -67,12 +69,12 @@ final class Outbound {
     }
   }
 
-  /** What waits is looked at again when the lane is drained, which is next. */
+  /** Only wakes the lane; the held batch is re-evaluated when the lane drains. */
   private void onAlarm() {
     alarmed = false;
   }
 
-  /** Everything leaves: for the others first, whose disks are at work while this log is forced. */
+  /** Flushes everything. Peers come first, so that their fsyncs overlap with the local one. */
   void release() {
     if (member != null) {
       pace.onSent(lane.clock().nanoTime());

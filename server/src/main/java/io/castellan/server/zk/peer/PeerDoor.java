@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has another server of the ensemble prove who it is before anything that it says is heard, and
- * leaves the pipeline. Owned by the connection's event loop.
+ * The server side of quorum SASL: authenticates a connecting peer before any of its messages are
+ * processed, then removes itself from the pipeline. Owned by the connection's event loop.
  *
- * <p>The proof is the first thing on a quorum port, and follows the hello on an election port; the
- * hello waits for it. Where no proof is required, what comes without one passes.
+ * <p>Authentication comes first on a quorum port. On an election port it follows the hello, which
+ * is held back until it completes. If SASL is not required, unauthenticated peers are accepted.
  */
 final class PeerDoor extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(PeerDoor.class);
@@ -32,7 +32,9 @@ final class PeerDoor extends ByteToMessageDecoder {
   private @Nullable SaslExchange exchange;
 
   /**
-   * @param required whether who does not prove who it is is sent away
+   * Creates the handler.
+   *
+   * @param required whether to reject unauthenticated peers
    */
   PeerDoor(SaslMechanism mechanism, boolean required) {
     this.mechanism = mechanism;
@@ -47,7 +49,7 @@ final class PeerDoor extends ByteToMessageDecoder {
     }
     if (exchange == null && !QuorumAuthPacket.begins(in)) {
       if (hello != null || isIntroduction(in)) {
-        letIn(context, in, out, "no proof offered");
+        letIn(context, in, out, "the peer did not start SASL authentication");
       } else if (in.readableBytes() >= ElectionHello.neededBytes(in)) {
         hello = in.readRetainedSlice(ElectionHello.neededBytes(in));
       }
@@ -66,14 +68,17 @@ final class PeerDoor extends ByteToMessageDecoder {
     }
     if (exchange != null && exchange.isComplete()) {
       log.info(
-          "peer has proved who it is name={} peer={}",
+          "Authenticated quorum peer name={} peer={}",
           exchange.authorizationId(),
           context.channel().remoteAddress());
       pass(context, out);
     }
   }
 
-  /** A learner that comes to a quorum port says at once what it is. */
+  /**
+   * Returns whether the data starts with FOLLOWERINFO or OBSERVERINFO, a learner's first packet on
+   * a quorum port.
+   */
   private static boolean isIntroduction(ByteBuf in) {
     int type = in.getInt(in.readerIndex());
     return type == PacketType.FOLLOWER_INFO.code() || type == PacketType.OBSERVER_INFO.code();
@@ -98,17 +103,23 @@ final class PeerDoor extends ByteToMessageDecoder {
     context.writeAndFlush(packet);
   }
 
-  /** Without a proof. */
+  /**
+   * Rejects or accepts a peer that has not authenticated, depending on whether SASL is required.
+   */
   private void letIn(ChannelHandlerContext context, ByteBuf in, List<Object> out, String why) {
     if (required) {
       log.warn(
-          "peer refused, {} (quorum.auth.serverRequireSasl) peer={}",
+          "Rejected an unauthenticated quorum peer because quorum.auth.serverRequireSasl is true:"
+              + " {} peer={}",
           why,
           context.channel().remoteAddress());
       in.skipBytes(in.readableBytes());
       context.close();
     } else {
-      log.info("peer let in, {} peer={}", why, context.channel().remoteAddress());
+      log.info(
+          "Accepted an unauthenticated quorum peer because SASL is not required: {} peer={}",
+          why,
+          context.channel().remoteAddress());
       pass(context, out);
     }
   }
@@ -118,10 +129,13 @@ final class PeerDoor extends ByteToMessageDecoder {
       out.add(hello);
       hello = null;
     }
-    context.pipeline().remove(this); // which passes on what was read after it
+    context.pipeline().remove(this); // removal forwards any bytes already read
   }
 
-  /** Who is asked to call back closes at once, without a proof where none is required. */
+  /**
+   * A peer that only requests a connect-back closes right after its hello, without authenticating
+   * if SASL is optional.
+   */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out)
       throws Exception {

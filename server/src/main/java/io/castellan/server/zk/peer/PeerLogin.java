@@ -14,16 +14,16 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves to another server of the ensemble who we are, and leaves the pipeline. Owned by the
- * connection's event loop.
+ * The client side of quorum SASL: authenticates this server to a peer, then removes itself from the
+ * pipeline. Owned by the connection's event loop.
  *
- * <p>On an election port the hello goes first and the proof follows it; on a quorum port the proof
- * is the first thing that is said. Which of the two this is shows in the first bytes that are
- * written. The hello counts as written only after the proof, for whoever has nothing more to say
- * closes the connection then, and a stock server would take that for a failure.
+ * <p>On an election port the hello precedes authentication; on a quorum port authentication comes
+ * first. The first bytes written show which case applies. The hello's write completes only after
+ * authentication, because a sender with nothing more to send then closes the connection, and Apache
+ * ZooKeeper would treat an earlier close as a failure.
  */
 final class PeerLogin extends ChannelDuplexHandler {
-  /** What the hellos that we send begin with. */
+  /** The first four bytes of an election hello from this server. */
   private static final int HELLO = -1;
 
   private record Held(Object message, ChannelPromise promise) {}
@@ -76,7 +76,7 @@ final class PeerLogin extends ChannelDuplexHandler {
       partial = null;
     }
     if (under == null) {
-      throw new SaslException("the other side speaks first");
+      throw new SaslException("Quorum peer sent data before SASL authentication started");
     }
     if (in.readableBytes() < QuorumAuthPacket.neededBytes(in)) {
       partial = context.alloc().buffer().writeBytes(in);
@@ -96,7 +96,8 @@ final class PeerLogin extends ChannelDuplexHandler {
         }
         if (!under.isComplete()) {
           in.release();
-          throw new SaslException("the other side ends early");
+          throw new SaslException(
+              "Quorum peer reported success before SASL authentication was complete");
         }
         finish(context, in);
       }

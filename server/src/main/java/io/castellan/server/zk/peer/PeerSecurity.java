@@ -26,11 +26,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS and SASL between the servers of an ensemble. It moves to either, and back, one server at a
- * time: first all accept both, then each uses it, and last nothing else is accepted.
+ * TLS and SASL between the servers of an ensemble. Either can be enabled or disabled with rolling
+ * restarts: first all servers accept both modes, then each uses the new one, and finally the old
+ * one is rejected.
  */
 public final class PeerSecurity implements ChannelSecurity {
-  /** The names that both sides hash with a password. */
+  /** The protocol and server name that both sides include in the DIGEST-MD5 hash. */
   private static final String PROTOCOL = "zookeeper-quorum";
 
   private static final String SERVER_NAME = "zk-quorum-sasl-md5";
@@ -52,12 +53,12 @@ public final class PeerSecurity implements ChannelSecurity {
   }
 
   /**
-   * As the configuration says; reads the key stores and the JAAS file.
+   * Creates the quorum security from the config, reading the key stores and the JAAS file.
    *
-   * @param sasl null where it is off
-   * @param members from whose hosts others may come who prove by Kerberos who they are
-   * @throws ConfigException in one line that names the key or the section
-   * @throws IOException when a file cannot be read
+   * @param sasl null if quorum SASL is disabled
+   * @param members the servers whose hosts are authorized in Kerberos principals
+   * @throws ConfigException with a one-line message that names the key or JAAS section
+   * @throws IOException if a file cannot be read
    */
   public static ChannelSecurity of(
       ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members) throws IOException {
@@ -68,7 +69,8 @@ public final class PeerSecurity implements ChannelSecurity {
     JaasSection section = section(sasl, sasl.learnerSection());
     if (section.has(Gssapi.LOGIN_MODULE)) {
       String given = sasl.servicePrincipal();
-      String principal = given.contains("@") ? given : given + "@"; // or all of it is the service
+      // without a realm, the whole string would be parsed as the service name
+      String principal = given.contains("@") ? given : given + "@";
       return new KerberosLogin(
           section, host -> KerberosName.parse(principal.replace("_HOST", host)));
     }
@@ -76,7 +78,7 @@ public final class PeerSecurity implements ChannelSecurity {
     String password = section.option("password");
     if (user == null || password == null) {
       throw new ConfigException(
-          "section " + section + " of the JAAS file (expected: username and password)");
+          "JAAS section " + section + " must define username and password for quorum SASL");
     }
     return new JdkLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
   }
@@ -94,11 +96,15 @@ public final class PeerSecurity implements ChannelSecurity {
           principal -> hosts.contains(KerberosName.parse(principal).host()));
     }
     if (section.users().isEmpty()) {
-      throw new ConfigException("section " + section + " of the JAAS file (expected: users)");
+      throw new ConfigException(
+          "JAAS section "
+              + section
+              + " must define at least one user_<name> entry for quorum SASL");
     }
     if (sasl.fipsMode()) {
       throw new ConfigException(
-          "quorum.auth.enableSasl: true with fips-mode, which excludes DIGEST-MD5");
+          "quorum.auth.enableSasl=true uses DIGEST-MD5, which fips-mode forbids. Use Kerberos or"
+              + " set fips-mode=false");
     }
     return new DigestMd5(PROTOCOL, SERVER_NAME, section.users(), UnaryOperator.identity());
   }
@@ -107,7 +113,10 @@ public final class PeerSecurity implements ChannelSecurity {
     JaasSection section = JaasSection.read(sasl.jaasFile(), name);
     if (section == null) {
       throw new ConfigException(
-          "quorum.auth.enableSasl: no section " + name + " in the JAAS file " + sasl.jaasFile());
+          "quorum.auth.enableSasl is true, but there is no section "
+              + name
+              + " in the JAAS file "
+              + sasl.jaasFile());
     }
     return section;
   }

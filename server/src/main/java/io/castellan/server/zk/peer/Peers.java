@@ -5,33 +5,35 @@ import io.castellan.server.zk.metrics.QuorumMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member of an ensemble knows of the others, for those who look at it. On the ensemble lane.
+ * The monitoring and administration view of this server's place in the ensemble. Must be used on
+ * the ensemble lane.
  */
 public interface Peers {
-  /** This server's number. */
   long serverId();
 
-  /** The number of the server that leads, -1 while there is none. */
+  /** Returns the leader's server ID, or -1 during an election. */
   long leader();
 
-  /** Who is in the ensemble. */
+  /** Returns the active ensemble config. */
   Membership membership();
 
-  /** Where a learner of this server is connected from, as {@code /address:port}. */
+  /** Returns a learner's remote address as {@code /address:port}. */
   String addressOf(long connection);
 
-  /** What has gone over the connection to a learner of this server; null when that is gone. */
+  /** Returns the statistics of a learner's connection, or null if it is closed. */
   @Nullable LearnerTraffic trafficWith(long connection);
 
-  /** Closes the connection to a learner of this server, which will come back. */
+  /** Closes a learner's connection. The learner will reconnect. */
   void disconnect(long connection);
 
-  /** Where this server reaches its leader, empty when it has none. */
+  /** Returns the address of the leader connection, or an empty string if there is none. */
   String leaderAddress();
 
-  /** The id of the server that this learner is connected to: the leader or an observer master. */
+  /**
+   * Returns the ID of the server that this learner is connected to: the leader or an observer
+   * master.
+   */
   long learnerMasterId();
 
-  /** What this server counts of the others. */
   QuorumMetrics metrics();
 }

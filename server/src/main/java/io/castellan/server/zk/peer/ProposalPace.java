@@ -5,17 +5,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * When a leader lets go of the writes that it has planned: each batch, however small it is, has
- * three servers force a log and wake threads to answer one another. Owned by the ensemble lane.
+ * Decides when a leader sends its planned writes. Every batch, however small, costs each server an
+ * fsync and several thread wake-ups. Owned by the ensemble lane.
  *
- * <p>So a write waits for others while a batch is under way, which has to be committed first anyway
- * (the idea of Nagle's algorithm), and then until every session of that batch has written as often
- * again: who sends each write after the answer to the last is back at once, and who does not wait
- * for answers goes on as before. Nobody waits longer than until two milliseconds after the batch
- * before. A client that is alone, and sends each write after the answer to the last, never waits.
+ * <p>As in Nagle's algorithm, writes are held while the previous batch is uncommitted. They are
+ * then held until each session in that batch has submitted as many writes again, which both
+ * synchronous and pipelining clients do promptly. No write is held longer than two milliseconds
+ * after the previous batch was sent, and a single synchronous client never waits.
  *
- * <p>A disk that is asked for a few thousand operations a second stands still for a while where it
- * allows no more, and with it the slowest writes of a thousand: fewer batches keep them quick, too.
+ * <p>Fewer batches also reduce tail latency on disks with an IOPS limit, which stall when the limit
+ * is reached.
  */
 final class ProposalPace {
   static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -28,17 +27,17 @@ final class ProposalPace {
   private long sentNanos;
   private long committedZxid;
 
-  /** How many writes each session has among what is planned. */
+  /** The number of planned but unsent writes per session. */
   private Map<Long, Integer> planned = new HashMap<>();
 
-  /** How many of the last batch's each session has not repeated yet. */
+  /** The number of writes still expected from each session of the previous batch. */
   private Map<Long, Integer> missing = new HashMap<>();
 
   ProposalPace() {
     reset();
   }
 
-  /** A role begins. */
+  /** Clears all state for a new role. */
   void reset() {
     firstPlannedZxid = NOTHING;
     lastPlannedZxid = 0;
@@ -48,7 +47,6 @@ final class ProposalPace {
     missing.clear();
   }
 
-  /** A write is planned. */
   void onPlanned(long zxid, long sessionId) {
     firstPlannedZxid = Math.min(firstPlannedZxid, zxid);
     lastPlannedZxid = zxid;
@@ -56,13 +54,13 @@ final class ProposalPace {
     missing.computeIfPresent(sessionId, (session, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Whether a transaction is planned and not sent yet. */
+  /** Returns whether the transaction is planned but not yet sent. */
   boolean isWaiting(long zxid) {
     return zxid >= firstPlannedZxid;
   }
 
   /**
-   * How long what is planned has to wait for others from now on; 0 or less for not at all.
+   * Returns how much longer to hold the planned writes; 0 or less means send now.
    *
    * @param nowNanos the monotonic clock
    */
@@ -74,7 +72,7 @@ final class ProposalPace {
   }
 
   /**
-   * Everything that is planned is sent.
+   * Records that all planned writes were sent.
    *
    * @param nowNanos the monotonic clock
    */
@@ -86,10 +84,10 @@ final class ProposalPace {
     sentZxid = lastPlannedZxid;
     sentNanos = nowNanos;
     missing = planned;
-    planned = new HashMap<>(); // not the old one: a map keeps the room that it once needed
+    planned = new HashMap<>(); // a reused HashMap would keep its peak capacity
   }
 
-  /** Everything up to a transaction is committed. */
+  /** Records that all transactions up to {@code zxid} are committed. */
   void onCommitted(long zxid) {
     committedZxid = zxid;
   }

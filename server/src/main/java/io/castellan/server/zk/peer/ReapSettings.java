@@ -1,12 +1,13 @@
 package io.castellan.server.zk.peer;
 
 /**
- * How containers and nodes with a time to live are looked after.
+ * The configuration for deleting empty containers and expired TTL nodes.
  *
- * @param intervalMs how long between two looks ({@code znode.container.checkIntervalMs})
- * @param maxPerMinute how many may be deleted in a minute ({@code znode.container.maxPerMinute})
- * @param maxNeverUsedMs how long a container may stay that never had a child, 0 for ever ({@code
- *     znode.container.maxNeverUsedIntervalMs})
+ * @param intervalMs the time between checks ({@code znode.container.checkIntervalMs})
+ * @param maxPerMinute the maximum number of deletions per minute ({@code
+ *     znode.container.maxPerMinute})
+ * @param maxNeverUsedMs how long to keep a container that never had a child; 0 keeps it forever
+ *     ({@code znode.container.maxNeverUsedIntervalMs})
  */
 public record ReapSettings(long intervalMs, int maxPerMinute, long maxNeverUsedMs) {
   private static final long MINUTE_MS = 60_000;

@@ -9,35 +9,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes containers that are empty and nodes whose time to live is over, by ordinary transactions.
- * Owned by the ensemble lane.
+ * Deletes empty container nodes and expired TTL nodes through ordinary transactions. Owned by the
+ * ensemble lane.
  *
- * <p>A look goes through them in slices, each a task of its own: a million nodes with a time to
- * live keep no client waiting.
+ * <p>Each check is split into small tasks, so that a large number of TTL nodes does not delay
+ * clients.
  */
 public final class Reaper {
   private static final Logger log = LoggerFactory.getLogger(Reaper.class);
 
-  /** How many nodes are looked at before others have their turn. */
+  /** The number of nodes to check before yielding the lane. */
   private static final int SLICE = 1000;
 
   private final Ensemble ensemble;
   private final ReapSettings settings;
 
-  /** Begins with {@link #start}. */
   public Reaper(Ensemble ensemble, ReapSettings settings) {
     this.ensemble = ensemble;
     this.settings = settings;
   }
 
-  /** Look for the first time when an interval has passed. On the lane. */
+  /** Schedules the next check after one interval. Runs on the ensemble lane. */
   public void start() {
     ensemble.lane().schedule(settings.intervalMs(), this::look);
   }
 
   private void look() {
     if (!ensemble.isServing() || !ensemble.role().expiresSessions()) {
-      start(); // another server leads, and looks
+      start(); // only the leader deletes nodes
       return;
     }
     lookAt(ensemble.tree().selfDeleting().iterator(), settings.limitPerCheck());
@@ -62,7 +61,7 @@ public final class Reaper {
   }
 
   private void delete(String path) {
-    log.debug("deleting an unused container or a node out of its time path={}", path);
+    log.debug("Deleting an empty container or expired TTL node path={}", path);
     ensemble.propose(
         new WriteRequest(
             0, 0, OpCode.DELETE_CONTAINER, new DeleteContainer.Request(path), List.of()),

@@ -3,13 +3,13 @@ package io.castellan.server.zk.peer;
 import io.castellan.server.zk.tree.Change;
 import java.util.List;
 
-/** Hears of the ends of sessions. On the ensemble lane. */
+/** Notified on the ensemble lane when a session closes or expires. */
 @FunctionalInterface
 public interface SessionEnd {
   /**
-   * A session has ended.
+   * Called after the session is removed.
    *
-   * @param changes what went with it, its ephemeral nodes
+   * @param changes the deletions of its ephemeral nodes
    */
   void onSessionClosed(long sessionId, List<Change> changes);
 }

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ends the sessions that were not heard of for too long. Owned by the ensemble lane. */
+/** Expires sessions whose timeout has passed without a heartbeat. Owned by the ensemble lane. */
 final class SessionExpiry {
   private static final Logger log = LoggerFactory.getLogger(SessionExpiry.class);
 
@@ -24,11 +24,12 @@ final class SessionExpiry {
   private final Consumer<Session> endLocal;
 
   /**
-   * @param isOurs whether it is for this server to say that a session has expired
-   * @param heldMs for how long threads that read from clients have waited for a disk since the last
-   *     call
-   * @param end ends a session
-   * @param endLocal ends one that only this server knows
+   * Creates the expirer.
+   *
+   * @param isOurs whether this server is responsible for expiring global sessions
+   * @param heldMs how long client event loops were blocked on the disk since the last call
+   * @param end closes a global session
+   * @param endLocal closes a local session
    */
   SessionExpiry(
       Lane lane,
@@ -47,13 +48,14 @@ final class SessionExpiry {
     this.endLocal = endLocal;
   }
 
-  /** Look from time to time, from now on. */
+  /** Starts the check that runs once per tick. */
   void start() {
     schedule(lane.clock().monotonicMs());
   }
 
   private void schedule(long nowMs) {
-    // Deadlines are multiples of the tick of this very clock, so this wakes when one is reached.
+    // Session deadlines are multiples of the tick on the same clock, so this wakes exactly at a
+    // deadline.
     long tickMs = sessions.tickMs();
     long delayMs = tickMs - Math.floorMod(nowMs, tickMs);
     lane.schedule(delayMs, () -> expire(nowMs + delayMs));
@@ -61,12 +63,14 @@ final class SessionExpiry {
 
   private void expire(long dueMs) {
     long nowMs = lane.clock().monotonicMs();
-    // The whole process was stopped, or its machine was, or a disk has held the thread that reads.
-    // Signs of life that came meanwhile stand unread in the sockets: the time counts for nobody, or
-    // all sessions would die of it.
+    // The process or host was paused, or an fsync blocked an event loop. Heartbeats from that
+    // period are still unread in the sockets, so extend all sessions instead of expiring them.
     long deafMs = Math.max(nowMs - dueMs, heldMs.getAsLong());
     if (deafMs > sessions.tickMs() / 2) {
-      log.warn("sessions get {} ms longer, for which this server did not hear them", deafMs);
+      log.warn(
+          "Extending all session timeouts by {} ms because a JVM, host or disk pause kept this"
+              + " server from reading heartbeats",
+          deafMs);
       sessions.postpone(deafMs);
     }
     if (isOurs.getAsBoolean()) {
@@ -80,7 +84,7 @@ final class SessionExpiry {
     metrics.onSessionsExpired(expired.size());
     for (Session session : expired) {
       log.info(
-          "session expired session=0x{} timeoutMs={}",
+          "Session expired session=0x{} timeoutMs={}",
           Long.toHexString(session.id()),
           session.timeoutMs());
       how.accept(session);

@@ -3,9 +3,9 @@ package io.castellan.server.zk.peer;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides when the log has grown enough for a snapshot: somewhere between half the limit and the
- * limit, in transactions or in bytes, at random anew each time, so that the servers of an ensemble
- * do not all write theirs at once. Owned by the txnlog lane.
+ * Decides when the transaction log has grown enough for a snapshot. The count and size thresholds
+ * are chosen at random between half the limit and the limit, so that the servers of an ensemble do
+ * not all snapshot at once. Owned by the txnlog lane.
  */
 public final class SnapshotTrigger {
   private final long snapCount;
@@ -17,9 +17,11 @@ public final class SnapshotTrigger {
   private long bytes;
 
   /**
-   * @param snapCount the most transactions between two snapshots
-   * @param snapSizeLimitBytes the most bytes of log between two snapshots; 0 or less is no limit
-   * @param random gives a number from 0 until its argument
+   * Creates the trigger.
+   *
+   * @param snapCount the maximum number of transactions between snapshots
+   * @param snapSizeLimitBytes the maximum log bytes between snapshots; 0 or less for no limit
+   * @param random returns a number from 0 up to, but excluding, its argument
    */
   public SnapshotTrigger(long snapCount, long snapSizeLimitBytes, LongUnaryOperator random) {
     this.snapCount = snapCount;
@@ -29,9 +31,9 @@ public final class SnapshotTrigger {
   }
 
   /**
-   * A transaction was appended.
+   * Counts an appended transaction.
    *
-   * @return whether a snapshot is due now
+   * @return whether a snapshot is now due
    */
   public boolean onAppend(int appendedBytes) {
     count++;

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has snapshots written, one at a time, on a lane of their own. {@link #take} is for any thread.
+ * Writes snapshots one at a time on the snapshot lane. {@link #take} may be called from any thread.
  */
 public final class Snapshots {
   private static final Logger log = LoggerFactory.getLogger(Snapshots.class);
@@ -23,41 +23,40 @@ public final class Snapshots {
   private volatile @Nullable Written last;
 
   /**
-   * A snapshot that was written.
+   * A completed snapshot.
    *
-   * @param zxid of the last transaction in it
-   * @param atSeconds when it was complete, seconds since 1970
+   * @param zxid the last transaction in it
+   * @param atSeconds when it was completed, in seconds since the Unix epoch
    */
   public record Written(long zxid, long atSeconds) {}
 
-  /**
-   * @param lane where they are written
-   */
   public Snapshots(Lane lane, SnapshotWriter writer, StoreMetrics metrics) {
     this.lane = lane;
     this.writer = writer;
     this.metrics = metrics;
   }
 
-  /** Whether {@link #take} would skip a snapshot now. */
+  /** Returns whether {@link #take} would skip a snapshot now. */
   boolean isBusy() {
     return busy.get();
   }
 
-  /** The last one that was written, or null while there is none. */
+  /** Returns the last completed snapshot, or null if there is none. */
   public @Nullable Written last() {
     return last;
   }
 
   /**
-   * Write a snapshot, unless one is being written.
+   * Writes a snapshot unless one is already in progress.
    *
-   * <p>One that fails is told of and left: nothing is lost, for the log has everything, and the
-   * next one may succeed. A disk that is full for good stops the log, loudly, soon after.
+   * <p>A failure is logged and not retried: the transaction log has all the data, and the next
+   * snapshot may succeed. A disk that stays full soon fails the transaction log too.
    */
   public void take(SnapshotImage image) {
     if (!busy.compareAndSet(false, true)) {
-      log.warn("snapshot skipped, the last one is still being written zxid=0x{}", hex(image));
+      log.warn(
+          "Skipping a snapshot because the previous one is still being written zxid=0x{}",
+          hex(image));
       return;
     }
     lane.execute(
@@ -70,22 +69,22 @@ public final class Snapshots {
         });
   }
 
-  /** Hears where a snapshot lies. */
+  /** Receives the result of a requested snapshot. */
   @FunctionalInterface
   public interface Listener {
     /**
-     * It is written, or could not be.
+     * Called when the snapshot has completed or failed.
      *
-     * @param file where it lies, or null
+     * @param file the snapshot file, or null on failure
      */
     void onWritten(long zxid, @Nullable Path file);
   }
 
   /**
-   * Write a snapshot, after those that are being written.
+   * Writes a snapshot after any that are in progress.
    *
-   * @param how writes it
-   * @param listener told on the snapshot lane
+   * @param how writes the file
+   * @param listener notified on the snapshot lane
    */
   public void takeAndTell(SnapshotImage image, SnapshotWriter how, Listener listener) {
     lane.execute(() -> listener.onWritten(image.zxid(), write(image, how)));
@@ -99,10 +98,14 @@ public final class Snapshots {
       metrics.onSnapshotWritten(tookMs);
       last = new Written(image.zxid(), lane.clock().wallClockMs() / 1000);
       log.info(
-          "snapshot written zxid=0x{} nodes={} ms={}", hex(image), image.tree().count(), tookMs);
+          "Snapshot written zxid=0x{} nodes={} ms={}", hex(image), image.tree().count(), tookMs);
       return file;
     } catch (StorageException e) {
-      log.error("snapshot failed zxid=0x{}", hex(image), e);
+      log.error(
+          "Failed to write a snapshot; no data is lost, but check dataDir and its free space"
+              + " zxid=0x{}",
+          hex(image),
+          e);
       return null;
     }
   }

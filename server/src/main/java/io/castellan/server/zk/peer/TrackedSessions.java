@@ -8,13 +8,13 @@ import io.castellan.zk.protocol.KeeperError;
 import java.util.function.LongPredicate;
 
 /**
- * The sessions of a tracker, for the role that asks. Owned by the ensemble lane.
+ * Exposes a session tracker to the leader and standalone roles. Owned by the ensemble lane.
  *
- * @param elsewhere whether a session that is not known here may be known to another server alone
+ * @param elsewhere tests whether an unknown session ID may be a local session of another server
  */
 public record TrackedSessions(SessionTracker tracker, Clock clock, LongPredicate elsewhere)
     implements LiveSessions {
-  /** Sessions all of which are known here. */
+  /** Creates an adapter for a server that knows every session. */
   public TrackedSessions(SessionTracker tracker, Clock clock) {
     this(tracker, clock, sessionId -> false);
   }

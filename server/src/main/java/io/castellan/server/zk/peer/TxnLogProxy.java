@@ -13,15 +13,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from the ensemble lane to the log and back.
+ * Passes transactions from the ensemble lane to the txnlog lane, and fsync completions back.
  *
- * <p>Transactions collect here while the ensemble lane drains its queue and cross over in one task;
- * on the other side, one force serves everything that was appended since the last. Where the disk
- * takes less time than the crossing, the thread that brought the work may borrow the txnlog lane
- * too: see {@link ForcePace}.
+ * <p>Transactions accumulate while the ensemble lane drains its queue and are handed off in one
+ * task. One fsync then covers everything appended since the previous one. If the disk is faster
+ * than the hand-off, the calling thread may borrow the txnlog lane; see {@link ForcePace}.
  */
 final class TxnLogProxy {
-  /** So many writes are applied in the time that it takes to wake a thread for them. */
+  /** The number of writes that can be applied in the time it takes to wake another thread. */
   private static final int FEW = 16;
 
   private final Lane ensemble;
@@ -43,8 +42,10 @@ final class TxnLogProxy {
   private boolean snapshotDue;
 
   /**
-   * @param onForced told, on the ensemble lane, up to which zxid the log is on stable storage
-   * @param onSnapshotDue told, on the ensemble lane, that the log has grown enough for a snapshot
+   * Creates the proxy.
+   *
+   * @param onForced receives the last fsynced zxid on the ensemble lane
+   * @param onSnapshotDue runs on the ensemble lane when the log has grown enough for a snapshot
    */
   TxnLogProxy(
       Lane ensemble,
@@ -66,17 +67,17 @@ final class TxnLogProxy {
     txnlog.onDrained(this::force);
   }
 
-  /** To be logged. On the ensemble lane. */
+  /** Queues a transaction for the next hand-off. Called on the ensemble lane. */
   void append(LoggedTxn txn) {
     collected.add(txn);
   }
 
   /**
-   * Something to be done on the txnlog lane, after all that was appended is forced. On the ensemble
-   * lane.
+   * Runs a task on the txnlog lane after everything appended so far is fsynced. Called on the
+   * ensemble lane.
    *
-   * @param onDisk returns what is then to be done on the ensemble lane
-   * @param next what comes after that
+   * @param onDisk the task, which returns a follow-up to run on the ensemble lane
+   * @param next runs after the follow-up
    */
   void afterwards(Supplier<Runnable> onDisk, Runnable next) {
     hand();
@@ -93,24 +94,27 @@ final class TxnLogProxy {
   }
 
   /**
-   * For how long threads that read from clients have waited for a slow force since this was last
-   * asked, in milliseconds. On the ensemble lane.
+   * Returns how many milliseconds event loops were blocked by slow fsyncs since the last call.
+   * Called on the ensemble lane.
    */
   long takeHeldMs() {
     return TimeUnit.NANOSECONDS.toMillis(held.take(ensemble.clock().nanoTime()));
   }
 
-  /** The next transaction starts a new file of the log. On the ensemble lane. */
+  /** Starts a new log file with the next transaction. Called on the ensemble lane. */
   void roll() {
     txnlog.execute(log::roll);
   }
 
-  /** What was collected crosses over. On the ensemble lane. */
+  /** Hands the queued transactions to the txnlog lane. Called on the ensemble lane. */
   void hand() {
     hand(null);
   }
 
-  /** The same, and the thread that has brought it may force it. On the ensemble lane. */
+  /**
+   * Hands off the queued transactions, letting the calling thread fsync them if the disk is fast.
+   * Called on the ensemble lane.
+   */
   void handOrLend() {
     hand(pace.isQuick() ? ensemble.borrowerLater() : null);
   }
@@ -130,8 +134,8 @@ final class TxnLogProxy {
   }
 
   /**
-   * The thread that has brought the work forces it too, after what else it has read: one force for
-   * all of that, and nobody is woken.
+   * Has the calling event loop run the txnlog lane after it finishes reading, so that one fsync
+   * covers all its writes and no thread is woken.
    */
   private void forceLater(Runnable task, Executor later) {
     txnlog.enqueue(task);
@@ -164,7 +168,10 @@ final class TxnLogProxy {
     }
   }
 
-  /** Waits for others to be forced with the writes that were just taken, if there is to be any. */
+  /**
+   * Waits for more writes to share the fsync, as long as the policy allows and writes keep
+   * arriving.
+   */
   private void gather(int taken) {
     int before = 0;
     int count = taken + txnlog.depth();
@@ -210,7 +217,7 @@ final class TxnLogProxy {
     boolean few = appendedCount <= FEW && txnlog.depth() < Company.ENOUGH;
     appendedCount = 0;
     if (few) {
-      ensemble.executeHere(task); // sooner done than another thread woken for it
+      ensemble.executeHere(task); // cheaper than waking another thread
     } else {
       ensemble.execute(task);
     }

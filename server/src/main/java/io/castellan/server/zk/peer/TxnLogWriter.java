@@ -3,21 +3,21 @@ package io.castellan.server.zk.peer;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 
 /**
- * The transaction log, as the txnlog lane uses it. Every method may throw a {@link
- * io.castellan.server.storage.StorageException}, after which the log must not be used any more.
+ * The transaction log as the txnlog lane uses it. Any method may throw a {@link
+ * io.castellan.server.storage.StorageException}, after which the log must not be used.
  */
 public interface TxnLogWriter extends AutoCloseable {
   /**
-   * Add a transaction to the end. It need not be on the disk on return.
+   * Appends a transaction, which is not yet durable on return.
    *
-   * @return how many bytes it takes in the log
+   * @return the size of the log entry in bytes
    */
   int append(LoggedTxn txn);
 
-  /** On return, everything appended is on stable storage. */
+  /** Makes everything appended so far durable. */
   void force();
 
-  /** The next transaction starts a new file. */
+  /** Starts a new file with the next transaction. */
   void roll();
 
   @Override

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories of one server, and what is done with them: recover the tree, log, write
- * snapshots, purge. Opened by the thread that starts the server; the log then belongs to the txnlog
- * lane, the snapshots and the purge to the snapshot lane.
+ * The data directories of one ZooKeeper server: recovery, logging, snapshots and purging. Opened by
+ * the startup thread. Afterwards the txnlog lane owns the log, and the snapshot lane owns snapshots
+ * and purging.
  */
 public final class DataDirectories implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectories.class);
@@ -36,9 +36,10 @@ public final class DataDirectories implements AutoCloseable {
   private static final int KIB = 1024;
 
   /**
-   * The longest transaction that recovery believes in. Not the limit of requests, which may have
-   * been lowered since, and beyond which transactions grow: the one that closes a session lists all
-   * its nodes. What was acknowledged must be readable; the file's size bounds what is allocated.
+   * The largest transaction that recovery accepts. It is not the request size limit, which may have
+   * been lowered since and which a transaction can exceed: a closeSession lists all of the
+   * session's ephemeral nodes. Acknowledged data must stay readable, and the file size bounds the
+   * allocation.
    */
   private static final int MAX_RECORD_BYTES = 1 << 30;
 
@@ -73,10 +74,10 @@ public final class DataDirectories implements AutoCloseable {
   }
 
   /**
-   * Takes the directories into use.
+   * Opens and locks the directories.
    *
-   * @throws StorageException if they are missing and may not be made, are in use, or hold each
-   *     other's files
+   * @throws StorageException if they are missing and may not be created, are in use, or contain
+   *     each other's files
    */
   public static DataDirectories open(ZooDisk disk, Clock clock, ZooKeeperMetrics metrics) {
     Path dataDir = disk.dataDir().toAbsolutePath().normalize();
@@ -103,48 +104,48 @@ public final class DataDirectories implements AutoCloseable {
     Path version2 = StoreLayout.version2(directory);
     if (!Files.isDirectory(version2)) {
       throw StorageException.refused(
-          version2, "directory is missing (expected: there, zookeeper.datadir.autocreate=false)");
+          version2,
+          "the directory does not exist and zookeeper.datadir.autocreate is false. Create it or"
+              + " enable that setting");
     }
   }
 
-  /** Returns where snapshots are. */
   public Path snapshotDirectory() {
     return layout.snapshotDirectory();
   }
 
-  /** Returns where logs are. */
   public Path logDirectory() {
     return layout.logDirectory();
   }
 
   /**
-   * Has this lane make the files of the log in advance, as they are needed. Before the lanes start.
+   * Preallocates transaction log files on the given lane. Must be called before the lanes start.
    */
   public void makeLogsInAdvance(Lane snapshotLane) {
     txnLog.makeInAdvance(snapshotLane);
   }
 
-  /** Returns the log to write to, once the tree has been recovered. */
+  /** Returns the transaction log, which may be written only after recovery. */
   public TxnLogWriter log() {
     return txnLog;
   }
 
   /**
-   * Brings a tree to the end of the log: the newest snapshot that is whole, and every transaction
-   * after it. A server without any data gets its first snapshot, so that from now on a missing
-   * snapshot means a loss, if it may start without data at all.
+   * Loads the newest valid snapshot into the tree and replays all later transactions. A server that
+   * may start without data writes an initial snapshot, so that a missing snapshot later indicates
+   * data loss.
    *
-   * @throws StorageException if the data cannot be read, or is damaged in a way that a crash cannot
-   *     explain, or is not there and {@code zookeeper.db.autocreate} is off
+   * @throws StorageException if the data is unreadable, is corrupt in a way that a crash cannot
+   *     explain, or is absent while {@code zookeeper.db.autocreate} is false
    */
   public void recover(ZnodeTree tree) {
     recover(tree, txn -> {});
   }
 
   /**
-   * The same.
+   * Recovers the tree as {@link #recover(ZnodeTree)} does.
    *
-   * @param onReplayed told of each transaction that is replayed from the log
+   * @param onReplayed receives each transaction replayed from the log
    */
   public void recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     StoreSettings settings = new StoreSettings(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
@@ -155,9 +156,10 @@ public final class DataDirectories implements AutoCloseable {
       if (!disk.createDatabase() && !layout.mayBeEmpty()) {
         throw StorageException.refused(
             layout.snapshotDirectory(),
-            "no data (expected: some, or a file named initialize in "
+            "no snapshot or transaction log was found. Restore the data, or create a file named"
+                + " initialize in "
                 + disk.dataDir()
-                + ", with zookeeper.db.autocreate=false)");
+                + " to start empty with zookeeper.db.autocreate=false");
       }
       writeSnapshot(new SnapshotImage(0, tree.sessions(), tree.image()));
     }
@@ -165,16 +167,18 @@ public final class DataDirectories implements AutoCloseable {
     txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
     if (tree.digestMismatchCount() > 0) {
       log.error(
-          "the tree is not what log and snapshot say it was digestMismatches={} dir={}",
+          "The recovered data tree does not match the digests in the snapshot and transaction log,"
+              + " so the data may be corrupt digestMismatches={} dir={}",
           tree.digestMismatchCount(),
           layout.logDirectory());
     }
   }
 
   /**
-   * Returns what a member of an ensemble does with these directories besides.
+   * Returns the additional storage operations of a quorum peer.
    *
-   * @param logSizeFactor how much of the log is read for a learner, in parts of a snapshot
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
    */
   public MemberStore memberStore(double logSizeFactor) {
     MemberStore store =
@@ -208,15 +212,16 @@ public final class DataDirectories implements AutoCloseable {
   }
 
   /**
-   * Writes a last snapshot if files that a restart needs were deleted since {@link
-   * DeletedFileMonitor} looked. After the lanes have stopped.
+   * Writes a final snapshot if files that a restart needs were deleted since the last check by
+   * {@link DeletedFileMonitor}. Called after the lanes have stopped.
    */
   public void snapshotIfFilesAreMissing(ZnodeTree tree) {
     txnLog.rollIfUsable();
     List<Path> missing = findMissingFiles();
     if (!missing.isEmpty()) {
       log.warn(
-          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before shutdown files={}",
+          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before"
+              + " shutdown files={}",
           missing);
       try {
         restoreDerivedFiles();
@@ -230,18 +235,19 @@ public final class DataDirectories implements AutoCloseable {
   }
 
   /**
-   * Where a snapshot is put that an administrator sends: under a name that no release takes for a
-   * snapshot.
+   * Returns the temporary file for a snapshot uploaded for a restore. No release treats its name as
+   * a snapshot.
    */
   public Path restoreFile() {
     return StoreLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
   }
 
   /**
-   * Reads a snapshot from elsewhere into a tree, which then is at the zxid that stands at its end,
-   * and deletes the file.
+   * Loads an uploaded snapshot into a tree, sets the tree's zxid from the snapshot's trailer, and
+   * deletes the file.
    *
-   * @throws io.castellan.zk.protocol.jute.JuteException if it is not whole, or has no zxid
+   * @throws io.castellan.zk.protocol.jute.JuteException if the snapshot is corrupt or has no last
+   *     zxid
    * @throws StorageException if it cannot be read
    */
   public void load(Path file, ZnodeTree tree) {
@@ -256,27 +262,29 @@ public final class DataDirectories implements AutoCloseable {
       Directories.delete(named);
     }
     if (!loading.lastZxidKnown()) {
-      throw new JuteException("last zxid: none (expected: at the end, as 3.9 writes it)");
+      throw new JuteException(
+          "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later"
+              + " write");
     }
   }
 
-  /** Writes a snapshot, and returns where it lies. On the snapshot lane. */
+  /** Writes a snapshot and returns its path. Runs on the snapshot lane. */
   public Path writeSnapshot(SnapshotImage image) {
     return write(image, snapshotSettings, () -> true);
   }
 
   /**
-   * The same, at leisure for as long as nobody waits for it.
+   * Writes a snapshot, at a reduced rate while no caller is waiting for it.
    *
-   * @param awaited whether somebody does by now
+   * @param awaited whether a caller is currently waiting
    */
   public Path writeSnapshot(SnapshotImage image, BooleanSupplier awaited) {
     return write(image, snapshotSettings, awaited);
   }
 
   /**
-   * Writes a snapshot to be restored elsewhere: the last zxid stands at its end even without a
-   * digest before it, as stock writes it when digests are off. On the snapshot lane.
+   * Writes a snapshot for a restore on another server. It ends with the last zxid even without a
+   * digest, as Apache ZooKeeper's does when digests are disabled. Runs on the snapshot lane.
    */
   public Path writeSnapshotToSend(SnapshotImage image) {
     return write(image, snapshotSettings.toSend(), () -> true);
@@ -290,12 +298,14 @@ public final class DataDirectories implements AutoCloseable {
     return file;
   }
 
-  /** Purges from time to time, on the snapshot lane, which has not started yet. */
+  /** Schedules the periodic autopurge on the snapshot lane, which has not started yet. */
   public void schedulePurge(Lane lane, ZooPurge settings) {
     if (settings.intervalHours() > 0) {
       lane.execute(() -> purge(lane, settings));
     } else {
-      log.info("old snapshots and logs stay until zkCleanup.sh is run: autopurge.purgeInterval=0");
+      log.info(
+          "Autopurge is disabled, so old snapshots and transaction logs remain until zkCleanup.sh"
+              + " is run autopurge.purgeInterval=0");
     }
   }
 

@@ -6,8 +6,8 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 
 /**
- * Looks for whole entries behind damage, where nothing tells at which position one begins. Owned by
- * one thread.
+ * Scans a transaction log for valid entries after a corrupt region, where entry boundaries are
+ * unknown. Not thread-safe.
  */
 public final class EntrySearch {
   private static final int CHUNK_BYTES = 1 << 16;
@@ -21,10 +21,10 @@ public final class EntrySearch {
   }
 
   /**
-   * Returns where the first whole entry begins, -1 if there is none.
+   * Returns the position of the first valid entry, or -1 if there is none.
    *
-   * @param from the position to begin at, in bytes
-   * @param zxid of the last transaction before the damage; what is not newer counts as no entry
+   * @param from the byte position at which to start
+   * @param zxid the last zxid before the corruption; entries that are not newer are ignored
    * @throws StorageException if the file cannot be read
    */
   public static long find(Path log, long from, long zxid, int maxLengthBytes) {
@@ -33,12 +33,14 @@ public final class EntrySearch {
     }
   }
 
-  /** Returns where the first whole entry from a position on begins, -1 if there is none. */
+  /**
+   * Returns the position of the first valid entry at or after {@code from}, or -1 if there is none.
+   */
   long find(long from, long zxid) {
     long at = from;
     while (at + LogFormat.OVERHEAD_BYTES + TxnHeader.BYTES <= file.size()) {
-      // The lower half of a checksum field is never 0, so an entry begins at most 7 bytes before
-      // something that is not.
+      // The lower half of the checksum field is never 0, so an entry starts at most 7 bytes before
+      // a non-zero byte.
       long nonZero = firstNonZero(at + Integer.BYTES, file.size());
       if (nonZero < 0) {
         return -1;
@@ -52,7 +54,7 @@ public final class EntrySearch {
     return -1;
   }
 
-  /** Returns where the first byte is that is not zero, -1 if there is none. */
+  /** Returns the position of the first non-zero byte in the range, or -1 if there is none. */
   long firstNonZero(long from, long until) {
     long at = from;
     while (at < until) {

@@ -14,15 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two numbers that a member of an ensemble must never forget: the highest epoch that it has
- * promised to a leader, and the epoch whose history it has (Zab 1.0). Each is a decimal number in a
- * file of its own, replaced as a whole. Read at start, then owned by the txnlog lane.
+ * The acceptedEpoch and currentEpoch files of a quorum peer (Zab 1.0). Each holds a decimal number
+ * and is replaced atomically. Read at startup, then owned by the txnlog lane.
  */
 public final class EpochFiles {
   private static final Logger log = LoggerFactory.getLogger(EpochFiles.class);
   private static final int EPOCH_SHIFT = 32;
 
-  /** Of 3.4: it stands while a snapshot of a new epoch is there and its epoch not yet written. */
+  /** A marker that 3.4 keeps between writing a new epoch's snapshot and writing currentEpoch. */
   private static final String UPDATING = "updatingEpoch";
 
   private final Path updating;
@@ -34,16 +33,18 @@ public final class EpochFiles {
   private final Map<Checkpoint, Long> stored = new LinkedHashMap<>();
 
   /**
-   * The files in this directory, which need not exist.
+   * Uses the epoch files in a directory, whether or not they exist yet.
    *
-   * @param snapshotDirectory that of the {@link StoreLayout}
+   * @param snapshotDirectory the snapshot directory of the {@link StoreLayout}
    */
   public EpochFiles(Path snapshotDirectory) {
     this(snapshotDirectory, () -> {});
   }
 
   /**
-   * @param ensureDirectory runs before each write, to create the directory if it was deleted
+   * Creates the accessor.
+   *
+   * @param ensureDirectory runs before each write, to recreate the directory if it was deleted
    */
   EpochFiles(Path snapshotDirectory, Runnable ensureDirectory) {
     this.ensureDirectory = ensureDirectory;
@@ -53,22 +54,22 @@ public final class EpochFiles {
   }
 
   /**
-   * Both epochs of a server that starts.
+   * The epochs recovered at startup.
    *
-   * @param accepted never less than {@code current}
-   * @param current never less than the epoch of the last transaction in the log
+   * @param accepted acceptedEpoch, never less than {@code current}
+   * @param current currentEpoch, never less than the epoch of the last logged transaction
    */
   public record Epochs(long accepted, long current) {}
 
   /**
-   * Reads both, and writes what is missing: a server of 3.4 or one that was alone has no such
-   * files, and a crash may have come between a history and its epoch. An empty or zeroed file
-   * counts as missing. A rebuilt epoch is the highest that the other files prove.
+   * Reads both epochs and rebuilds any missing, empty or zeroed file from the highest epoch that
+   * the other files prove. A 3.4 or standalone server may have left no such files, and a crash may
+   * have occurred between writing a history and its epoch.
    *
-   * @param lastZxid of the last transaction in the log; -1 when the data is lost, then nothing is
+   * @param lastZxid the last zxid in the log; -1 if the data is lost, in which case nothing is
    *     written
-   * @throws StorageException if the files contradict the log or each other: such a server might
-   *     vote for itself with a history that it has not promised to have
+   * @throws StorageException if the files contradict the log or each other, because the server
+   *     could then win an election with a history from an epoch that it never accepted
    */
   public Epochs recover(long lastZxid) {
     long logEpoch = lastZxid < 0 ? 0 : lastZxid >> EPOCH_SHIFT;
@@ -86,7 +87,11 @@ public final class EpochFiles {
     if (acceptedEpoch < currentEpoch) {
       throw StorageException.corrupt(
           accepted.path(),
-          "epoch: " + acceptedEpoch + " (expected: >= currentEpoch " + currentEpoch + ")");
+          "acceptedEpoch "
+              + acceptedEpoch
+              + " is lower than currentEpoch "
+              + currentEpoch
+              + ". Restore the file, or move version-2 away to resync from the leader");
     }
     if (lastZxid >= 0) {
       if (written.isEmpty() || written.getAsLong() != currentEpoch) {
@@ -108,14 +113,18 @@ public final class EpochFiles {
     return new Epochs(acceptedEpoch, currentEpoch);
   }
 
-  /** The log is of a later epoch than the file: legal only where a crash has left the reason. */
+  /**
+   * Returns currentEpoch when the log has a later epoch than the file. This is valid only if there
+   * is evidence of an interrupted update.
+   */
   private long interrupted(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
       return logEpoch; // ZOOKEEPER-1653
     }
     if (acceptedEpoch >= logEpoch) {
-      // The history of a promised epoch is logged before that epoch is written. It was logged in
-      // order, so what is there begins with all that was before the epoch of its last transaction.
+      // A learner logs the history of an accepted epoch before it writes currentEpoch. The log is
+      // written in order, so it contains everything that preceded the epoch of its last
+      // transaction.
       return logEpoch;
     }
     long interrupted = interruptedCurrentEpoch().orElse(-1);
@@ -124,11 +133,12 @@ public final class EpochFiles {
     }
     throw StorageException.corrupt(
         current.path(),
-        "epoch: "
+        "currentEpoch "
             + currentEpoch
-            + " (expected: >= "
+            + " is lower than epoch "
             + logEpoch
-            + ", the epoch of the last transaction)");
+            + " of the last logged transaction. Restore the file, or move version-2 away to resync"
+            + " from the leader");
   }
 
   /**
@@ -144,7 +154,7 @@ public final class EpochFiles {
   }
 
   /**
-   * Returns the current epoch whose writing a crash has interrupted, empty if there is none
+   * Returns the currentEpoch from a write that a crash interrupted, or empty if there is none
    * (ZOOKEEPER-2307).
    */
   public OptionalLong interruptedCurrentEpoch() {
@@ -152,33 +162,34 @@ public final class EpochFiles {
   }
 
   /**
-   * That the history is another ensemble's, for the one that this server is in has never been in
-   * its epoch.
+   * Returns the error for data that belongs to another ensemble, because this ensemble never
+   * reached its currentEpoch.
    *
-   * @param epoch the latest of this ensemble
+   * @param epoch this ensemble's latest epoch
    */
   public StorageException strange(long epoch) {
     return StorageException.corrupt(
         current.path(),
-        "epoch: "
+        "currentEpoch "
             + currentEpoch().orElse(-1)
-            + " (expected: <= "
+            + " is higher than the ensemble's epoch "
             + epoch
-            + ", the ensemble's). Either the directory is another ensemble's, and without it this"
-            + " server takes what the others have; or these have lost theirs: then keep it well");
+            + ". If this data directory belongs to another ensemble, move it away to resync from"
+            + " the leader. If the other servers have lost their data instead, keep it: it may be"
+            + " the only copy");
   }
 
-  /** Stores the accepted epoch; on return it is on stable storage. */
+  /** Writes and fsyncs acceptedEpoch. */
   public void writeAcceptedEpoch(long epoch) {
     write(accepted, epoch);
   }
 
-  /** Stores the current epoch; on return it is on stable storage. */
+  /** Writes and fsyncs currentEpoch. */
   public void writeCurrentEpoch(long epoch) {
     write(current, epoch);
   }
 
-  /** Writes the files again that were deleted under the running server. */
+  /** Rewrites any epoch file that was deleted while the server was running. */
   void restoreIfDeleted() {
     for (Checkpoint file : List.of(accepted, current)) {
       Long epoch = stored.get(file);
@@ -200,7 +211,8 @@ public final class EpochFiles {
 
   private static void logRebuilt(Checkpoint file, long epoch) {
     log.warn(
-        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files file={} epoch={}",
+        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files"
+            + " file={} epoch={}",
         file.path(),
         epoch);
   }
@@ -212,7 +224,11 @@ public final class EpochFiles {
     try {
       return OptionalLong.of(Long.parseLong(text.trim()));
     } catch (NumberFormatException e) {
-      throw StorageException.corrupt(path, "epoch: \"" + text.trim() + "\" (expected: a number)");
+      throw StorageException.corrupt(
+          path,
+          "the epoch \""
+              + text.trim()
+              + "\" is not a number. Restore the file, or delete it to have it rebuilt");
     }
   }
 }

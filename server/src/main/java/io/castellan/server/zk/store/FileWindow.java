@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file seen through a buffer that follows the reader: many small reads, few system calls. Owned
- * by one thread.
+ * A sliding read buffer over a file, which turns many small reads into few system calls. Not
+ * thread-safe.
  */
 final class FileWindow implements AutoCloseable {
   private static final int WINDOW_BYTES = 1 << 18;
@@ -35,10 +35,10 @@ final class FileWindow implements AutoCloseable {
   }
 
   /**
-   * Returns bytes of the file, or null if it ends before them.
+   * Returns a range of the file, or null if the file ends before the range does.
    *
-   * @param length the caller has judged it: as much is allocated
-   * @return valid until the next call; not counted, nothing to release
+   * @param length a length that the caller has validated, because this much may be allocated
+   * @return a buffer that is valid until the next call and need not be released
    */
   @Nullable ByteBuf at(long position, int length) {
     if (position + length > size) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Gives an image of the tree to be written. */
+/** Adapts an immutable tree image for writing as a snapshot. */
 record ImageSource(SnapshotImage image) implements SnapshotSource {
   @Override
   public long zxid() {

@@ -5,9 +5,9 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads logs while they are written: what is not whole yet counts as not there yet, and is looked
- * at again. Nothing is judged here, for this server has written it or read it before. Owned by one
- * thread.
+ * Reads transaction logs while they are being written. An incomplete entry counts as not yet
+ * written and is retried. Corruption is not diagnosed here, because this server has already written
+ * or recovered the files. Not thread-safe.
  */
 final class LogCursor implements AutoCloseable {
   private final StoreLayout layout;
@@ -16,9 +16,7 @@ final class LogCursor implements AutoCloseable {
   private FileWindow window;
   private long position = LogFormat.HEADER_BYTES;
 
-  /**
-   * @param first the file to begin with
-   */
+  /** Creates a cursor at the start of the given file. */
   LogCursor(StoreLayout layout, StoreLayout.ZxidFile first, int maxLengthBytes) {
     this.layout = layout;
     this.maxLengthBytes = maxLengthBytes;
@@ -27,12 +25,13 @@ final class LogCursor implements AutoCloseable {
   }
 
   /**
-   * Returns the bytes of the next transaction, valid until the next call; null while there is none.
+   * Returns the next serialized transaction, valid until the next call, or null if none is
+   * available yet.
    */
   @Nullable ByteBuf next() {
     ByteBuf blob = read();
     while (blob == null) {
-      // First the look for a later file: if there is one, nothing more comes into this one.
+      // Look for a later file before re-reading: if one exists, the current file is final.
       StoreLayout.ZxidFile later = later();
       open(file, position);
       blob = read();

@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of one log file, and judges its end by the rules in the package's description.
- * Owned by one thread.
+ * Reads the entries of one transaction log file and distinguishes a torn tail from corruption, by
+ * the rules in the package description. Not thread-safe.
  */
 public final class LogFileReader implements AutoCloseable {
   /**
-   * How far zeros are believed to be room made in advance without looking further; looking through
-   * all of it would cost every start.
+   * The number of zeros to check before assuming that the rest is preallocated space. Scanning all
+   * of it would slow every startup.
    */
   private static final int ZEROS_LOOKED_THROUGH_BYTES = LogFormat.MOST_FORCED_BYTES;
 
@@ -33,11 +33,11 @@ public final class LogFileReader implements AutoCloseable {
   private boolean ended;
 
   /**
-   * Opens a log file, all of which has been forced but perhaps the last that was written.
+   * Opens a log file that is assumed to be fully fsynced, except possibly for its tail.
    *
-   * @param maxLengthBytes the longest transaction to accept, see {@link
+   * @param maxLengthBytes the largest transaction to accept; see {@link
    *     io.castellan.zk.protocol.jute.JuteLimits#maxLengthBytes}
-   * @throws StorageException if it cannot be read, or is not a log
+   * @throws StorageException if the file cannot be read or is not a transaction log
    */
   public LogFileReader(Path path, int maxLengthBytes) {
     this(path, Long.MAX_VALUE, maxLengthBytes, false);
@@ -46,8 +46,8 @@ public final class LogFileReader implements AutoCloseable {
   /**
    * Opens a log file.
    *
-   * @param newest whether no other follows it: what was to be forced at last may be there in part
-   *     then, in any part, since nothing has been written after it
+   * @param newest whether this is the last log, in which any pages of the final batch may be
+   *     missing
    */
   LogFileReader(StoreLayout.ZxidFile file, int maxLengthBytes, boolean newest) {
     this(file.path(), file.zxid(), maxLengthBytes, newest);
@@ -69,17 +69,18 @@ public final class LogFileReader implements AutoCloseable {
   }
 
   /**
-   * A whole entry.
+   * A valid log entry.
    *
-   * @param position where it begins in the file
-   * @param blob the transaction's bytes, valid until the next entry is read; not counted
+   * @param position its position in the file
+   * @param blob the serialized transaction, which is valid until the next entry is read and need
+   *     not be released
    */
   public record Entry(long position, long zxid, ByteBuf blob) {}
 
   /**
    * Returns the next entry, or null at the end.
    *
-   * @throws StorageException if the file is corrupt here: its text names the position
+   * @throws StorageException if the file is corrupt here; the message gives the position
    */
   public @Nullable Entry next() {
     if (ended) {
@@ -111,7 +112,7 @@ public final class LogFileReader implements AutoCloseable {
     }
     byte endByte = entry.getByte(LogFormat.PREFIX_BYTES + length);
     if (endByte != LogFormat.END) {
-      return end("end of entry: " + (endByte & 0xff) + " (expected: 66)");
+      return end("entry end byte: " + (endByte & 0xff) + " (expected: 66)");
     }
     ByteBuf blob = entry.slice(LogFormat.PREFIX_BYTES, length);
     long found = LogFormat.checksum(blob);
@@ -136,33 +137,33 @@ public final class LogFileReader implements AutoCloseable {
     try {
       return LoggedTxn.read(new JuteReader(entry.blob(), maxLengthBytes));
     } catch (JuteException e) {
-      // The checksum agrees, so this is what was written: by a newer release, perhaps. It cannot be
-      // passed over.
-      throw corrupt(entry.position(), "transaction that cannot be decoded: " + e.getMessage());
+      // The checksum matches, so the entry is intact and perhaps from a newer release. It must not
+      // be skipped.
+      throw corrupt(entry.position(), "cannot decode the transaction: " + e.getMessage());
     }
   }
 
   /**
-   * Returns where the last whole entry ends; 16 when there is none, 0 when even the header is not
-   * whole.
+   * Returns the end of the last valid entry: 16 if there is none, and 0 if the header is
+   * incomplete.
    */
   public long endOfEntries() {
     return position;
   }
 
-  /** Returns the zxid of the last whole entry, {@link Long#MIN_VALUE} when there is none. */
+  /** Returns the zxid of the last valid entry, or {@link Long#MIN_VALUE} if there is none. */
   public long lastZxid() {
     return lastZxid;
   }
 
-  /** Returns how many whole entries have been read. */
+  /** Returns the number of valid entries read so far. */
   public long entryCount() {
     return entryCount;
   }
 
   /**
-   * Returns what is wrong after the last whole entry, null when nothing is but zeros. Meaningful at
-   * the end.
+   * Describes the problem after the last valid entry, or returns null if only zeros follow. Valid
+   * once the end is reached.
    */
   public @Nullable String tear() {
     return tear;
@@ -184,7 +185,7 @@ public final class LogFileReader implements AutoCloseable {
     int magic = header.getInt(0);
     int version = header.getInt(Integer.BYTES);
     if (magic == 0 && version == 0) {
-      // The name and the size have reached the disk before the first bytes have.
+      // The directory entry and the file size reached the disk before the header did.
       position = 0;
       ended = true;
       tear = "log header: 0 (expected: 0x5a4b4c47)";
@@ -209,7 +210,7 @@ public final class LogFileReader implements AutoCloseable {
     return null;
   }
 
-  /** Looks for something else than zeros after the end. */
+  /** Checks for non-zero data after the apparent end of the log. */
   private @Nullable String junkAfterZeros() {
     long junk =
         search.firstNonZero(position, Math.min(file.size(), position + ZEROS_LOOKED_THROUGH_BYTES));
@@ -219,8 +220,8 @@ public final class LogFileReader implements AutoCloseable {
   }
 
   /**
-   * A whole entry behind damage proves that the damage is not the end of what was written; it may
-   * still be part of what was never forced.
+   * Fails if a valid entry follows the damage, which shows that it is not a torn tail. The
+   * exception is a hole in a batch that was never fsynced.
    */
   private void refuseIfEntryFollows(long from) {
     long at = search.find(from, lastZxid);
@@ -228,15 +229,16 @@ public final class LogFileReader implements AutoCloseable {
       throw corrupt(
           position,
           tear
-              + "; a whole entry follows at position "
+              + "; a valid entry follows at position "
               + at
-              + ", so this is not a torn end; the last whole transaction before it is 0x"
+              + ", so the log is corrupt rather than torn. The last valid transaction before the"
+              + " damage is 0x"
               + Long.toHexString(Math.max(lastZxid, 0))
-              + ", and zkTxnLogToolkit.sh -c makes a copy of the log up to there");
+              + "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there");
     }
   }
 
-  /** The first transaction that is not whole. */
+  /** Returns the zxid of the first missing or damaged transaction. */
   private long missingZxid() {
     return entryCount == 0 ? firstZxid : lastZxid + 1;
   }

@@ -5,56 +5,56 @@ import java.nio.ByteBuffer;
 import java.util.zip.Adler32;
 
 /**
- * The numbers of the log's format: a header, then entries of checksum, length, bytes and an end
- * byte.
+ * Constants of the transaction log format: a header, then entries that consist of a checksum, a
+ * length, the transaction and an end byte.
  */
 public final class LogFormat {
-  /** "ZKLG". */
+  /** The ASCII bytes "ZKLG". */
   public static final int MAGIC = 0x5A4B4C47;
 
-  /** The only one there has been. */
+  /** The only format version in use. */
   public static final int VERSION = 2;
 
-  /** Magic, version and database id. */
+  /** The size of the file header: magic, version and database ID. */
   public static final int HEADER_BYTES = 16;
 
-  /** Checksum and length. */
+  /** The size of an entry's checksum and length. */
   public static final int PREFIX_BYTES = 12;
 
-  /** Ends every entry. */
+  /** The last byte of every entry. */
   public static final byte END = 0x42;
 
-  /** What an entry takes besides its bytes. */
+  /** The size of an entry without its transaction. */
   public static final int OVERHEAD_BYTES = PREFIX_BYTES + 1;
 
-  /** What the page cache writes, and a power loss takes, as a whole. */
+  /** The unit that the page cache writes and that a power loss can drop. */
   static final int PAGE_BYTES = 4096;
 
-  /** More than any entry, or all that is forced at once. */
+  /** An upper bound on the size of any entry or fsync batch. */
   static final int MOST_FORCED_BYTES = 4 << 20;
 
-  /** The smallest piece of a file that a disk has written or not. */
+  /** The smallest unit that a disk writes atomically. */
   static final int SECTOR_BYTES = 512;
 
   /**
-   * Behind the last field of an entry that does not lie on the first page of what was forced with
-   * it: this byte, and in two more how many transactions of the same force come before it. No
-   * release reads what is there; it is too short to be taken for a field.
+   * Starts the marker on an entry that extends beyond the first page of its fsync batch. The marker
+   * follows the entry's last field: this byte, then the entry's two-byte index in the batch. Every
+   * release ignores it, because it is too short to be read as a field.
    */
   static final byte LATER_PAGE = (byte) 0xf0;
 
-  /** How long the mark is. */
+  /** The size of the batch marker. */
   static final int MARK_BYTES = 3;
 
-  /** The largest number that the mark can hold. */
+  /** The highest batch index that the marker can hold. */
   static final int MOST_BEFORE = 0xffff;
 
-  /** Where in the bytes of a transaction its zxid stands. */
+  /** The position of the zxid within a serialized transaction. */
   public static final int ZXID_AT = 12;
 
   private LogFormat() {}
 
-  /** Returns the checksum of the readable bytes; moves no index. */
+  /** Returns the Adler-32 checksum of the readable bytes without moving the buffer's indexes. */
   public static long checksum(ByteBuf bytes) {
     Adler32 adler = new Adler32();
     if (bytes.hasArray()) {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the logs after a snapshot, in order, and leaves them so that the next transaction can be
- * written.
+ * Replays the transaction logs that follow a snapshot, and repairs their tails so that logging can
+ * continue.
  */
 final class LogReplay {
   private static final Logger log = LoggerFactory.getLogger(LogReplay.class);
@@ -49,7 +49,7 @@ final class LogReplay {
     return replayedCount;
   }
 
-  /** Replays what the sink has not seen yet. */
+  /** Replays all transactions after the last applied zxid. */
   void replay(List<StoreLayout.ZxidFile> logs) {
     int first = 0;
     while (first + 1 < logs.size() && logs.get(first + 1).zxid() <= lastZxid + 1) {
@@ -80,8 +80,7 @@ final class LogReplay {
   }
 
   /**
-   * Within an epoch the counter grows by one; a file that begins later than that has lost its
-   * predecessor, or its end.
+   * Fails on a zxid gap within an epoch, which means that the previous file or its tail is missing.
    */
   private void refuseGap(Path file, long zxid) {
     boolean sameEpoch = zxid >> EPOCH_SHIFT == lastZxid >> EPOCH_SHIFT;
@@ -92,25 +91,26 @@ final class LogReplay {
               + Long.toHexString(lastZxid + 1)
               + " to 0x"
               + Long.toHexString(zxid - 1)
-              + " are missing before it; what comes before is "
+              + " are missing between this log and "
               + (previousFile == null ? "the snapshot" : previousFile.toString()));
     }
   }
 
   /**
-   * Makes sure that what was read stays: the run that wrote it may have been killed before it
-   * forced the last of it, and what this run writes after it is worth nothing if a power loss then
-   * takes what comes before. A torn end is cut, so that an older stock server can read the file
-   * too.
+   * Makes a replayed log durable. The previous process may have been killed before its last fsync,
+   * and new transactions would be useless if a power loss then dropped older ones. A torn tail is
+   * truncated so that older Apache ZooKeeper releases can read the file.
    *
-   * <p>The run may also have ended because its last force failed. Linux then takes the pages for
-   * written, shows them as long as it has them in memory, and writes them no more: so what that
-   * force can have covered is written again.
+   * <p>The previous process may also have stopped because its last fsync failed. Linux then marks
+   * the pages clean and serves them from the page cache without ever writing them, so the range
+   * that this fsync could have covered is rewritten.
    */
   private static void settleEnd(Path file, LogFileReader reader, boolean newest) {
     if (reader.entryCount() == 0 && newest) {
       log.warn(
-          "log has no whole transaction and is deleted file={} problem={}", file, reader.tear());
+          "Deleting a transaction log that has no valid entry file={} problem={}",
+          file,
+          reader.tear());
       Directories.delete(file);
     } else if (reader.endOfEntries() == 0) {
       throw StorageException.corrupt(file, 0, String.valueOf(reader.tear()));
@@ -123,7 +123,7 @@ final class LogReplay {
         writeAgain(settled, reader.endOfEntries());
         if (reader.tear() != null) {
           log.warn(
-              "torn end of a log is cut off file={} position={} problem={}",
+              "Truncating the torn tail of a transaction log file={} position={} problem={}",
               file,
               reader.endOfEntries(),
               reader.tear());
@@ -134,14 +134,14 @@ final class LogReplay {
     }
   }
 
-  /** Appends to a file what it has at that place already, up to a position. */
+  /** Rewrites the file's existing bytes from its current position up to {@code until}. */
   private static void writeAgain(AppendFile file, long until) {
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     while (file.position() < until) {
       chunk.clear().limit((int) Math.min(CHUNK_BYTES, until - file.position()));
       try {
         if (file.channel().read(chunk, file.position()) < 0) {
-          throw new EOFException("end at position " + file.position());
+          throw new EOFException("Unexpected end of file at position " + file.position());
         }
       } catch (IOException e) {
         throw StorageException.failed("read", file.path(), e);
@@ -154,7 +154,7 @@ final class LogReplay {
     if (replayedCount % CLOCK_EVERY == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
       nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
       log.info(
-          "replaying the log transactions={} zxid=0x{} file={}",
+          "Replaying the transaction log transactions={} zxid=0x{} file={}",
           replayedCount,
           Long.toHexString(lastZxid),
           file);

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes back transactions that a new leader does not have. To be called while no log is open; the
- * caller recovers afterwards.
+ * Removes transactions that a new leader does not have. No log may be open, and the caller must
+ * recover the tree afterwards.
  */
 public final class LogTruncation {
   private static final Logger log = LoggerFactory.getLogger(LogTruncation.class);
@@ -18,20 +18,21 @@ public final class LogTruncation {
   private LogTruncation() {}
 
   /**
-   * Cuts the logs so that nothing after a transaction remains, and deletes the snapshots that
-   * contain more.
+   * Truncates the logs after a transaction and deletes the snapshots that contain later ones.
    *
-   * <p>The order makes a crash harmless: newer snapshots go first, then logs from the newest on, so
-   * that what remains is at every moment a state that this server has been in.
+   * <p>Snapshots are deleted first, then logs from newest to oldest, so that a crash at any point
+   * leaves a state that this server once had.
    *
    * @param zxid the last transaction to keep
-   * @throws StorageException if no snapshot would be left to start from, or the disk fails
+   * @throws StorageException if no snapshot would remain, or the disk fails
    */
   public static void truncate(StoreLayout layout, long zxid, int maxLengthBytes) {
     List<StoreLayout.ZxidFile> snapshots = layout.snapshots();
     if (snapshots.isEmpty() || snapshots.get(0).zxid() > zxid) {
       throw StorageException.refused(
-          layout.snapshotDirectory(), "no snapshot to go back to zxid 0x" + Long.toHexString(zxid));
+          layout.snapshotDirectory(),
+          "cannot truncate the log because there is no snapshot at or before zxid 0x"
+              + Long.toHexString(zxid));
     }
     for (int i = snapshots.size() - 1; snapshots.get(i).zxid() > zxid; i--) {
       delete(snapshots.get(i).path());
@@ -39,7 +40,7 @@ public final class LogTruncation {
     cutLogs(layout, zxid, maxLengthBytes);
   }
 
-  /** Cuts the logs so that nothing after a transaction remains, from the newest on. */
+  /** Removes all transactions after {@code zxid}, starting with the newest log. */
   static void cutLogs(StoreLayout layout, long zxid, int maxLengthBytes) {
     List<StoreLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0; i--) {
@@ -53,7 +54,7 @@ public final class LogTruncation {
     }
   }
 
-  /** Deletes all logs, from the newest on. */
+  /** Deletes all logs, newest first. */
   static void deleteLogs(StoreLayout layout) {
     List<StoreLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0; i--) {
@@ -61,7 +62,9 @@ public final class LogTruncation {
     }
   }
 
-  /** Deletes these snapshots, from the newest on, except for one that was written anew. */
+  /**
+   * Deletes the given snapshots, newest first, except the one just rewritten at {@code exceptZxid}.
+   */
   static void deleteSnapshots(List<StoreLayout.ZxidFile> snapshots, long exceptZxid) {
     for (int i = snapshots.size() - 1; i >= 0; i--) {
       if (snapshots.get(i).zxid() != exceptZxid) {

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What learners lack and memory does not hold any more, from the logs on disk, while these are
- * written. Owned by the lane that reads for learners.
+ * Supplies DIFF syncs from the transaction logs on disk when the in-memory committed log no longer
+ * has the transactions. The logs may be written concurrently. Owned by the lane that reads for
+ * learners.
  */
 public final class LoggedHistory {
   private static final Logger log = LoggerFactory.getLogger(LoggedHistory.class);
@@ -23,14 +24,17 @@ public final class LoggedHistory {
   private final double sizeFactor;
   private final LongSupplier lostThroughZxid;
 
-  /** Something is missing before this transaction. */
+  /** A read failed somewhere before this zxid. */
   private long brokenBefore;
 
   /**
-   * @param sizeFactor how large the logs may be, in parts of the newest snapshot, beyond which a
-   *     learner rather gets the whole state; 0 for no limit, less for never ({@code
+   * Creates the source.
+   *
+   * @param sizeFactor the log size, as a fraction of the newest snapshot, above which a SNAP sync
+   *     is preferred; 0 for no limit, negative to never use the logs ({@code
    *     zookeeper.snapshotSizeFactor})
-   * @param lostThroughZxid the last zxid of a log that was deleted under the running server
+   * @param lostThroughZxid supplies the last zxid of any log that was deleted while the server was
+   *     running
    */
   LoggedHistory(
       StoreLayout layout, int maxLengthBytes, double sizeFactor, LongSupplier lostThroughZxid) {
@@ -41,9 +45,9 @@ public final class LoggedHistory {
   }
 
   /**
-   * Whether a learner can be told from the logs what came after its last transaction: they have it,
-   * and are not much to read. Where it is only the beginning of an epoch, they have what comes
-   * before and after.
+   * Returns whether a learner at {@code zxid} can be synced from the logs: they contain that zxid
+   * and are within the size limit. For the first zxid of an epoch, they must contain transactions
+   * both before and after it.
    */
   public boolean reaches(long zxid) {
     if (sizeFactor < 0 || zxid < brokenBefore || zxid < lostThroughZxid.getAsLong()) {
@@ -52,12 +56,14 @@ public final class LoggedHistory {
     try {
       return isSmall(zxid) && has(zxid);
     } catch (StorageException e) {
-      log.warn("logs are not read for a learner: {}", e.getMessage());
+      log.warn(
+          "Cannot read the transaction log to sync a learner, falling back to SNAP: {}",
+          e.getMessage());
       return false;
     }
   }
 
-  /** As in stock, the file in which the reading begins does not count. */
+  /** As in Apache ZooKeeper, the file in which reading starts does not count toward the limit. */
   private boolean isSmall(long zxid) {
     double limitBytes = sizeFactor * newestSnapshotBytes();
     long bytes = 0;
@@ -100,7 +106,7 @@ public final class LoggedHistory {
     }
   }
 
-  /** The last file that begins with this transaction or before it. */
+  /** Returns the index of the last log that starts at or before {@code zxid}, or -1. */
   private static int indexOf(List<StoreLayout.ZxidFile> logs, long zxid) {
     int index = logs.size() - 1;
     while (index >= 0 && logs.get(index).zxid() > zxid) {
@@ -110,18 +116,19 @@ public final class LoggedHistory {
   }
 
   /**
-   * What lies between two transactions.
+   * Opens the transactions between two zxids, both exclusive.
    *
-   * @param afterZxid one that the logs {@linkplain #reaches reach}
-   * @param untilZxid one that is in the log, or will shortly be
-   * @throws StorageException if the files are gone
+   * @param afterZxid a zxid that passed {@link #reaches}
+   * @param untilZxid a zxid that is in the log or soon will be
+   * @throws StorageException if the files were deleted
    */
   public LoggedStretch between(long afterZxid, long untilZxid) {
     List<StoreLayout.ZxidFile> logs = layout.logs();
     int first = indexOf(logs, afterZxid);
     if (first < 0) {
       throw StorageException.refused(
-          layout.logDirectory(), "no log has transaction 0x" + Long.toHexString(afterZxid));
+          layout.logDirectory(),
+          "no transaction log contains zxid 0x" + Long.toHexString(afterZxid));
     }
     return new LoggedStretch(
         new LogCursor(layout, logs.get(first), maxLengthBytes),
@@ -131,7 +138,7 @@ public final class LoggedHistory {
         untilZxid);
   }
 
-  /** Reading up to a transaction has failed: from now on nobody is told what comes before it. */
+  /** Stops syncing learners from any zxid below {@code untilZxid}, after a failed read. */
   public void distrust(long untilZxid) {
     brokenBefore = Math.max(brokenBefore, untilZxid);
   }

@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions between two others, in order, as the logs have them. Owned by one thread. */
+/** Iterates in order over the logged transactions between two zxids. Not thread-safe. */
 public final class LoggedStretch implements AutoCloseable {
   private static final int EPOCH_SHIFT = 32;
 
@@ -27,15 +27,16 @@ public final class LoggedStretch implements AutoCloseable {
     this.untilZxid = untilZxid;
   }
 
-  /** Whether all of them were returned. */
+  /** Returns whether every transaction in the range has been returned. */
   public boolean isOver() {
     return over;
   }
 
   /**
-   * Returns the next one; null when it is over, or when the next one is not written yet.
+   * Returns the next transaction, or null if the range is finished or the transaction is not yet
+   * written.
    *
-   * @throws StorageException if something is missing, or the files cannot be read
+   * @throws StorageException if there is a zxid gap or a file cannot be read
    */
   public @Nullable LoggedTxn next() {
     while (!over) {
@@ -65,7 +66,7 @@ public final class LoggedStretch implements AutoCloseable {
               + Long.toHexString(lastZxid + 1)
               + " to 0x"
               + Long.toHexString(zxid - 1)
-              + " are missing in it or after it");
+              + " are missing from this log or a later one");
     }
   }
 

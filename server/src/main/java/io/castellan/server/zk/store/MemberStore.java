@@ -9,9 +9,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * What a member of an ensemble does to its directories that a server alone never does: keep epochs,
- * and give up its own history for a leader's. Owned by the txnlog lane, while no log is open for
- * writing and no snapshot is being written.
+ * The storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. Owned by the
+ * txnlog lane. The history may be changed only while no log is open and no snapshot is being
+ * written.
  */
 public final class MemberStore {
   private final StoreLayout layout;
@@ -24,8 +24,11 @@ public final class MemberStore {
   private final StoreVolumes volumes;
 
   /**
-   * @param logSizeFactor how much of the log is read for a learner, in parts of a snapshot
-   * @param snapshots writes a snapshot, which is on stable storage on return
+   * Creates the store.
+   *
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
+   * @param snapshots writes and fsyncs a snapshot
    */
   MemberStore(
       StoreLayout layout,
@@ -45,20 +48,19 @@ public final class MemberStore {
     this.epochs = new EpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
   }
 
-  /** The epochs of this server. */
   public EpochFiles epochs() {
     return epochs;
   }
 
-  /** What learners can be told from the log while it is written. */
+  /** Returns a source for syncing learners from the transaction log. */
   public LoggedHistory loggedHistory() {
     return new LoggedHistory(
         layout, settings.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
   }
 
   /**
-   * The lowest zxid that {@link #truncate} can go back to: that of the oldest snapshot after which
-   * no log was deleted. {@link Long#MAX_VALUE} if there is no such snapshot.
+   * Returns the lowest zxid that {@link #truncate} accepts: that of the oldest snapshot after which
+   * no log was deleted, or {@link Long#MAX_VALUE} if there is none.
    */
   public long oldestZxid() {
     volumes.ensureDirectories();
@@ -71,10 +73,10 @@ public final class MemberStore {
   }
 
   /**
-   * Forgets what comes after a transaction.
+   * Discards all transactions after {@code zxid}.
    *
-   * @param empty what the remaining state is loaded into
-   * @throws StorageException if the disk fails, or what remains does not end with that transaction
+   * @param empty the tree into which the remaining state is loaded
+   * @throws StorageException if the disk fails, or the remaining history does not end at that zxid
    */
   public void truncate(long zxid, ZnodeTree empty) {
     LogTruncation.truncate(layout, zxid, settings.maxLengthBytes());
@@ -84,20 +86,19 @@ public final class MemberStore {
     if (empty.lastZxid() != zxid && !epochBegins) {
       throw StorageException.refused(
           layout.logDirectory(),
-          "the log cannot be cut at "
+          "cannot truncate the transaction log to zxid "
               + Zxid.hex(zxid)
-              + ", which it does not have; what is before is "
+              + " because the log does not contain it; the previous zxid is "
               + Zxid.hex(empty.lastZxid())
-              + " (with its version-2 directories moved away, this server fetches all from its"
-              + " leader)");
+              + ". Move this server's version-2 directories away to resync it from the leader");
     }
   }
 
   /**
-   * Puts another state in the place of everything. At every moment there is a state that this
-   * server has been in, or the new one: first what is later goes from the log, so that the new
-   * snapshot is never read together with transactions of another history; then the new snapshot
-   * comes; then the rest goes, for it leads elsewhere.
+   * Replaces all data with a snapshot, such that a crash leaves either an earlier state of this
+   * server or the new one. It first truncates later transactions, so that they are never replayed
+   * onto the new snapshot. It then writes the snapshot, and finally deletes the old logs and
+   * snapshots.
    */
   public void install(SnapshotImage image) {
     volumes.ensureDirectories();

@@ -15,14 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a member of an ensemble keeps its configuration: a file for each version beside zoo.cfg,
- * which is made to name the one in force, as every release since 3.5 does. Owned by the txnlog
- * lane.
+ * Persists the ensemble config as Apache ZooKeeper 3.5 and later do: one dynamic config file per
+ * version beside zoo.cfg, and a reference in zoo.cfg to the active one. Owned by the txnlog lane.
  *
- * <p>A directory that cannot be written to, as one that a container is given, is no reason to stop,
- * nor to forget who decides: a change that finds no place there is kept in {@code dataDir}, which
- * has the log of it too ({@link SpareProposal}). Where stock only says so in its log, and after a
- * restart would count votes by the old configuration alone.
+ * <p>A read-only config directory, as is common in containers, does not stop the server or lose the
+ * change. The config is then stored in {@code dataDir}, which also holds the log of the reconfig
+ * ({@link SpareProposal}). Apache ZooKeeper only logs the failure, and counts votes by the old
+ * config after a restart.
  */
 public final class MembershipFiles {
   private static final Logger log = LoggerFactory.getLogger(MembershipFiles.class);
@@ -30,26 +29,25 @@ public final class MembershipFiles {
   private final Path zooCfg;
   private final Path spare;
 
-  /** The files beside this zoo.cfg. */
   public MembershipFiles(Path zooCfg, Path dataDir) {
     this.zooCfg = zooCfg;
     this.spare = SpareProposal.of(dataDir);
   }
 
-  /** Keeps the zoo.cfg of the operator's own hand, before it is written to. */
+  /** Copies the operator's zoo.cfg to zoo.cfg.bak before it is first rewritten. */
   public void backUp() {
     Path copy = zooCfg.resolveSibling(zooCfg.getFileName() + ".bak");
     try {
       Files.copy(zooCfg, copy, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
-      log.warn("no copy of the configuration, {} cannot be written: {}", copy, e.toString());
+      log.warn("Cannot back up the ZooKeeper config to {}: {}", copy, e.toString());
     }
   }
 
   /**
-   * Keeps a configuration that is proposed; on return it is on stable storage.
+   * Writes and fsyncs a proposed config.
    *
-   * @throws StorageException if there is no place for it at all
+   * @throws StorageException if it cannot be stored in either location
    */
   public void keepProposal(Membership next) {
     write(DynamicFile.next(zooCfg), next.fileText(true));
@@ -57,12 +55,12 @@ public final class MembershipFiles {
   }
 
   /**
-   * Keeps a configuration that is in force; on return it is on stable storage.
+   * Writes and fsyncs the active config.
    *
-   * @param last whether no later one is proposed
-   * @param portInLine whether the server's own line names its port for clients, so that zoo.cfg
-   *     must not
-   * @throws StorageException if there is no place for it at all
+   * @param last whether no later config is proposed
+   * @param portInLine whether this server's line includes its client port, which zoo.cfg then must
+   *     not repeat
+   * @throws StorageException if it cannot be stored in either location
    */
   public void activate(Membership active, boolean last, boolean portInLine) {
     Path file = DynamicFile.of(zooCfg, active.version());
@@ -72,7 +70,10 @@ public final class MembershipFiles {
       byte[] edited = DynamicFile.pointTo(file.toAbsolutePath().normalize(), text, portInLine);
       new Checkpoint(zooCfg).write(ByteBuffer.wrap(edited));
     } catch (IOException | StorageException | ConfigException e) {
-      log.error("the configuration cannot be kept file={}: {}", zooCfg, e.toString());
+      log.error(
+          "Cannot point the ZooKeeper config at the new dynamic config file file={} error={}",
+          zooCfg,
+          e.toString());
     }
     if (last && remember(active)) {
       delete(DynamicFile.next(zooCfg));
@@ -81,20 +82,26 @@ public final class MembershipFiles {
   }
 
   /**
-   * Sees to it that a server that starts anew knows these servers.
+   * Ensures that a restarted server will know this membership, storing it in {@code dataDir} if
+   * necessary.
    *
-   * @return whether it would take them for those in force
+   * @return whether a restarted server would treat it as the active config
    */
   private boolean remember(Membership known) {
     DynamicFile.Found found;
     try {
       found = DynamicFile.find(zooCfg);
     } catch (ConfigException e) {
-      log.error("a server could not start with the configuration as it is now: {}", e.getMessage());
-      return false; // whoever mends it says who decides
+      log.error(
+          "The ZooKeeper config on disk is invalid and must be fixed before the next restart: {}",
+          e.getMessage());
+      return false; // the operator's fix will define the membership
     }
     if (!found.has(known)) {
-      log.warn("a changed ensemble is kept in dataDir file={}", spare);
+      log.warn(
+          "Storing the new ensemble config in dataDir because the config directory does not have it"
+              + " file={}",
+          spare);
       new Checkpoint(spare).write(SpareProposal.text(found.membership(), known));
     }
     return found.membership().isLike(known);
@@ -104,7 +111,7 @@ public final class MembershipFiles {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      log.warn("an old proposal stays beside the configuration: {}", e.toString());
+      log.warn("Cannot delete an obsolete proposed ensemble config: {}", e.toString());
     }
   }
 
@@ -112,7 +119,9 @@ public final class MembershipFiles {
     try {
       new Checkpoint(file).write(text);
     } catch (StorageException e) {
-      log.error("the configuration cannot be kept: {}", e.getMessage());
+      log.error(
+          "Cannot write the dynamic config file; check that the config directory is writable: {}",
+          e.getMessage());
     }
   }
 }

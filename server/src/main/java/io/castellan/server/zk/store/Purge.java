@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes what no recovery needs: snapshots but for the newest few, and logs that end before the
- * oldest of those.
+ * Deletes the files that recovery does not need: all but the newest snapshots, and the logs that
+ * end before the oldest retained snapshot.
  */
 public final class Purge {
-  /** How many snapshots are kept at least, as in stock. */
+  /** The minimum number of retained snapshots, as in Apache ZooKeeper. */
   public static final int LEAST_KEPT = 3;
 
   private static final Logger log = LoggerFactory.getLogger(Purge.class);
@@ -19,10 +19,10 @@ public final class Purge {
   private Purge() {}
 
   /**
-   * Deletes old files. May run beside the server: it touches none that is open.
+   * Deletes obsolete files. It is safe while the server runs, because it touches no open file.
    *
-   * @param retainCount {@code autopurge.snapRetainCount}; less than 3 counts as 3
-   * @return how many files were deleted
+   * @param retainCount {@code autopurge.snapRetainCount}; values below 3 count as 3
+   * @return the number of deleted files
    * @throws io.castellan.server.storage.StorageException if a file cannot be deleted
    */
   public static int run(StoreLayout layout, int retainCount) {
@@ -31,8 +31,10 @@ public final class Purge {
       delete(file);
       log.info(
           StoreLayout.snapshotZxid(file.path()) >= 0
-              ? "Autopurge deleted a snapshot because newer complete ones are retained file={} autopurge.snapRetainCount={}"
-              : "Autopurge deleted a transaction log because it ends before the oldest retained snapshot file={} autopurge.snapRetainCount={}",
+              ? "Autopurge deleted a snapshot because newer complete ones are retained file={}"
+                    + " autopurge.snapRetainCount={}"
+              : "Autopurge deleted a transaction log because it ends before the oldest retained"
+                    + " snapshot file={} autopurge.snapRetainCount={}",
           file.path(),
           Math.max(retainCount, LEAST_KEPT));
     }
@@ -40,10 +42,10 @@ public final class Purge {
   }
 
   /**
-   * Returns what may be deleted, in an order that a crash may interrupt anywhere: snapshots first,
-   * so that it leaves logs too many, and never a snapshot without its log.
+   * Returns the obsolete files in a crash-safe deletion order: snapshots first, so that no snapshot
+   * is left without its logs.
    *
-   * @param retainCount how many snapshots are kept; less than 3 counts as 3
+   * @param retainCount the number of snapshots to keep; values below 3 count as 3
    */
   public static List<StoreLayout.ZxidFile> obsolete(StoreLayout layout, int retainCount) {
     List<StoreLayout.ZxidFile> snapshots = layout.snapshots();
@@ -55,7 +57,8 @@ public final class Purge {
     List<StoreLayout.ZxidFile> logs = layout.logs();
     int firstNeeded = 0;
     for (int i = 0; i < logs.size() && logs.get(i).zxid() <= oldestKept; i++) {
-      // The last log that begins no later may hold what follows the snapshot (ZOOKEEPER-1797).
+      // The last log that starts at or before the snapshot may contain later transactions
+      // (ZOOKEEPER-1797).
       firstNeeded = i;
     }
     List<StoreLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, drop));
@@ -64,9 +67,9 @@ public final class Purge {
   }
 
   /**
-   * Returns which snapshot is the oldest to keep, 0 if all are. Pieces of snapshots, which a crash
-   * of a stock server leaves, are not counted, as in stock: three of them would otherwise take the
-   * place of the last whole ones.
+   * Returns the index of the oldest snapshot to keep, or 0 to keep all. As in Apache ZooKeeper,
+   * partial snapshots left by a crash are not counted; otherwise three of them would displace the
+   * last valid ones.
    */
   private static int firstToKeep(List<StoreLayout.ZxidFile> snapshots, int keepCount) {
     int whole = 0;
@@ -78,7 +81,7 @@ public final class Purge {
     return 0;
   }
 
-  /** Deletes a file; on return it stays deleted. */
+  /** Deletes a file durably. */
   public static void delete(StoreLayout.ZxidFile file) {
     Directories.delete(file.path());
   }

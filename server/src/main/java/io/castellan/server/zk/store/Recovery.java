@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings back the state that a directory holds: the newest snapshot that is whole, and after it
- * every transaction of the logs, committed or not. Owned by the thread that starts the server.
+ * Recovers the state in a data directory: the newest valid snapshot, followed by every later logged
+ * transaction, committed or not. Owned by the startup thread.
  */
 public final class Recovery {
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
 
-  /** How many snapshots are tried, as in stock. */
+  /** The maximum number of snapshots to try, as in Apache ZooKeeper. */
   private static final int MOST_SNAPSHOTS_TRIED = 100;
 
   private static final int MAX_INITIAL_SNAPSHOT_BYTES = 4096;
@@ -30,9 +30,9 @@ public final class Recovery {
   private final LongSupplier nanoTime;
 
   /**
-   * A recovery of this directory.
+   * Creates a recovery for the directory.
    *
-   * @param nanoTime a monotonic clock, for the lines that tell of progress
+   * @param nanoTime a monotonic clock for progress logging
    */
   public Recovery(StoreLayout layout, StoreSettings settings, LongSupplier nanoTime) {
     this.layout = layout;
@@ -41,25 +41,23 @@ public final class Recovery {
   }
 
   /**
-   * What was found.
+   * The outcome of a recovery.
    *
-   * @param lastZxid of the last transaction that the sink has received; 0 if there is none
-   * @param snapshot the file that the sink was loaded from, or null: then the sink has seen no
-   *     {@code beginLoad}, and the caller writes a snapshot of its tree so that the directory has
-   *     one
-   * @param replayedCount how many transactions followed
-   * @param snapshotMs how long reading the snapshot took
-   * @param replayMs how long replaying the log took
+   * @param lastZxid the last zxid passed to the sink, or 0 if there is none
+   * @param snapshot the snapshot that was loaded. If null, {@code beginLoad} was not called and the
+   *     caller writes an initial snapshot
+   * @param replayedCount the number of replayed transactions
+   * @param snapshotMs the time spent loading the snapshot
+   * @param replayMs the time spent replaying the log
    */
   public record Recovered(
       long lastZxid, @Nullable Path snapshot, long replayedCount, long snapshotMs, long replayMs) {}
 
   /**
-   * Reads the directory into a sink. Afterwards the next transaction can be appended: torn ends
-   * have been cut off.
+   * Reads the directory into a sink and truncates torn tails, so that logging can continue.
    *
-   * @throws StorageException if the directory cannot be read, or if transactions are corrupt or
-   *     missing: the text names file and position
+   * @throws StorageException if the directory cannot be read, or transactions are corrupt or
+   *     missing; the message gives the file and position
    */
   public Recovered recover(TreeSink sink) {
     long startNanos = nanoTime.getAsLong();
@@ -76,7 +74,7 @@ public final class Recovery {
     warnIfBehindSnapshot(replay.lastZxid());
     long endNanos = nanoTime.getAsLong();
     log.info(
-        "data recovered snapshot={} zxid=0x{} transactions={} ms={}",
+        "Recovered the ZooKeeper data tree snapshot={} zxid=0x{} transactions={} ms={}",
         snapshot == null ? "none" : snapshot.path(),
         Long.toHexString(replay.lastZxid()),
         replay.replayedCount(),
@@ -94,7 +92,9 @@ public final class Recovery {
       // A snapshot at the start of an epoch is named after a zxid that no transaction has.
       if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
         log.error(
-            "The logs end before a corrupt snapshot, so its last transactions are missing. A member of an ensemble gets them from the leader; on a standalone server restore the file from a backup file={} recoveredZxid=0x{}",
+            "The logs end before a corrupt snapshot, so its last transactions are missing. A member"
+                + " of an ensemble gets them from the leader; on a standalone server restore the"
+                + " file from a backup file={} recoveredZxid=0x{}",
             skipped.path(),
             Long.toHexString(recoveredZxid));
       }
@@ -111,7 +111,7 @@ public final class Recovery {
         return candidate;
       } catch (JuteException e) {
         log.warn(
-            "snapshot is corrupt, an older one is tried file={} problem={}",
+            "Skipping a corrupt snapshot and trying an older one file={} problem={}",
             candidate.path(),
             e.getMessage());
       }
@@ -121,7 +121,8 @@ public final class Recovery {
         && isBlankInitialSnapshot(snapshots.get(0))
         && logsReach(snapshots.get(tried - 1).zxid())) {
       log.warn(
-          "The initial snapshot is empty or zeroed; rebuilding the tree from the transaction log file={}",
+          "The initial snapshot is empty or zeroed; rebuilding the tree from the transaction log"
+              + " file={}",
           snapshots.get(0).path());
       sink.beginLoad(0);
       sink.endLoad();
@@ -129,7 +130,11 @@ public final class Recovery {
     }
     if (tried > 0) {
       throw StorageException.refused(
-          layout.snapshotDirectory(), "none of " + tried + " snapshots is whole");
+          layout.snapshotDirectory(),
+          "no valid snapshot among the "
+              + tried
+              + " tried. Restore one from a backup or, in an ensemble, move version-2 away to"
+              + " resync from the leader");
     }
     return null;
   }
@@ -150,7 +155,7 @@ public final class Recovery {
     }
   }
 
-  /** Whether the logs go at least as far as a snapshot that is not readable. */
+  /** Returns whether the logs extend at least to the zxid of an unreadable snapshot. */
   private boolean logsReach(long zxid) {
     long lastZxid = 0;
     List<StoreLayout.ZxidFile> logs = layout.logs();
@@ -165,18 +170,17 @@ public final class Recovery {
     return lastZxid >= zxid;
   }
 
-  /**
-   * ZOOKEEPER-2325: a log whose snapshots have been lost would bring back only part of the tree.
-   */
+  /** ZOOKEEPER-2325: a log whose snapshots were lost would recover only part of the tree. */
   private void refuseLogsWithoutSnapshot(List<StoreLayout.ZxidFile> logs) {
     for (StoreLayout.ZxidFile file : logs) {
       try (LogFileReader reader = new LogFileReader(file.path(), settings.maxLengthBytes())) {
         if (reader.next() != null) {
           throw StorageException.refused(
               file.path(),
-              "transactions without any snapshot in "
+              "found a transaction log but no snapshot in "
                   + layout.snapshotDirectory()
-                  + " (zookeeper.snapshot.trust.empty=true starts from the log alone)");
+                  + ". Restore a snapshot, or set zookeeper.snapshot.trust.empty=true to recover"
+                  + " from the log alone");
         }
       }
     }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that a restart would need: the newest snapshot, and the logs with transactions after
- * it. Thread-safe; the txnlog and snapshot lanes report to it once per file.
+ * Tracks the files that a restart would need: the newest snapshot and the logs with later
+ * transactions. Thread-safe; the txnlog and snapshot lanes report to it once per file.
  */
 final class RecoveryFiles {
   private static final Logger log = LoggerFactory.getLogger(RecoveryFiles.class);
@@ -28,7 +28,9 @@ final class RecoveryFiles {
   private StoreLayout.@Nullable ZxidFile snapshot;
   private long lostThroughZxid;
 
-  /** Starts over from the directories, in which no log is open and none goes beyond this zxid. */
+  /**
+   * Rebuilds the state from the directories. No log may be open or extend beyond {@code lastZxid}.
+   */
   synchronized void rescan(StoreLayout layout, long lastZxid) {
     lastZxids.clear();
     snapshot = null;
@@ -106,7 +108,8 @@ final class RecoveryFiles {
       return text == null ? 0 : Long.parseLong(text.trim());
     } catch (NumberFormatException e) {
       log.warn(
-          "The record of a gap in the transaction logs is corrupt; older logs are not used to sync learners file={}",
+          "The record of a gap in the transaction logs is corrupt; older logs are not used to sync"
+              + " learners file={}",
           file.path());
       return Long.MAX_VALUE;
     }
@@ -116,7 +119,9 @@ final class RecoveryFiles {
     return new Checkpoint(layout.logDirectory().resolve(GAP_FILE));
   }
 
-  /** The highest zxid of a log that was found deleted: the logs have a gap up to it. */
+  /**
+   * Returns the highest zxid of a log that was found deleted. The logs have a gap up to this zxid.
+   */
   synchronized long lostThroughZxid() {
     return lostThroughZxid;
   }

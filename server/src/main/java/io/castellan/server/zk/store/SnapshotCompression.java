@@ -10,13 +10,13 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.SnappyOutputStream;
 
-/** How a snapshot is compressed, which the end of its name tells (ZOOKEEPER-3179). */
+/** The compression of a snapshot, as indicated by its file name suffix (ZOOKEEPER-3179). */
 public enum SnapshotCompression {
-  /** Not at all: the only form that releases before 3.6 can read. */
+  /** Uncompressed, the only form that releases before 3.6 can read. */
   NONE(""),
-  /** RFC 1952. */
+  /** Gzip (RFC 1952). */
   GZ(".gz"),
-  /** The framing of snappy-java, not raw snappy. */
+  /** The stream format of snappy-java, not raw snappy. */
   SNAPPY(".snappy");
 
   private static final int BUFFER_BYTES = 1 << 16;
@@ -27,14 +27,14 @@ public enum SnapshotCompression {
     this.suffix = suffix;
   }
 
-  /** Returns what names of such files end with. */
+  /** Returns the file name suffix, including the dot. */
   public String suffix() {
     return suffix;
   }
 
   /**
-   * Returns the method with the name that {@code zookeeper.snapshot.compression.method} uses, which
-   * for none is empty; null when there is no such method.
+   * Parses a {@code zookeeper.snapshot.compression.method} value, where empty means none. Returns
+   * null for an unknown method.
    */
   public static @Nullable SnapshotCompression fromSetting(String value) {
     String wanted = value.trim().toLowerCase(Locale.ROOT);

@@ -1,23 +1,23 @@
 package io.castellan.server.zk.store;
 
-/** The numbers of the snapshot's format. */
+/** Constants of the snapshot file format. */
 final class SnapshotFormat {
-  /** "ZKSN". */
+  /** The ASCII bytes "ZKSN". */
   static final int MAGIC = 0x5A4B534E;
 
   static final int VERSION = 2;
   static final long DBID = -1;
 
   /**
-   * Ends the nodes, and every seal. The root, which would have this path, is written with an empty
-   * one.
+   * Terminates the node list and every checksum. The root node is therefore written with an empty
+   * path.
    */
   static final String END = "/";
 
-  /** Stands for "everyone may do everything", which is not in the table. */
+  /** The ID of OPEN_ACL_UNSAFE, which is not stored in the ACL table. */
   static final long OPEN_ACL_ID = -1;
 
-  /** A checksum and the end mark. */
+  /** The size of a seal: a checksum followed by the end marker. */
   static final int SEAL_BYTES = 13;
 
   static final int DIGEST_TAIL_BYTES = 20 + SEAL_BYTES;

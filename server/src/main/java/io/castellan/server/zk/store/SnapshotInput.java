@@ -11,13 +11,16 @@ import java.util.zip.Adler32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jute values from a stream, with the running checksum of all bytes read. Bytes that end early or
- * lengths out of bounds are a {@link JuteException}. Owned by one thread.
+ * Reads Jute values from a snapshot stream and keeps a running checksum. A premature end or an
+ * out-of-range length throws {@link JuteException}. Not thread-safe.
  */
 final class SnapshotInput {
   private static final int BUFFER_BYTES = 1 << 16;
 
-  /** Up to this much is allocated on the word of a length; more grows as the bytes arrive. */
+  /**
+   * The most that is allocated based on a length field alone. Larger buffers grow as the data
+   * arrives.
+   */
   private static final int TRUSTED_BYTES = 1 << 20;
 
   private final InputStream in;
@@ -85,7 +88,7 @@ final class SnapshotInput {
     return length < 0 ? null : readBytes(length, field);
   }
 
-  /** Reads a count of things, each of which takes some bytes that the stream still has to bring. */
+  /** Reads a non-negative element count. */
   int readCount(String field) throws IOException {
     int count = readInt(field);
     if (count < 0) {
@@ -94,7 +97,7 @@ final class SnapshotInput {
     return count;
   }
 
-  /** Returns how many bytes are left in the stream, or {@code most} if there are more. */
+  /** Returns the number of bytes left in the stream, capped at {@code max}. */
   int remainingUpTo(int most) throws IOException {
     fill(most);
     return Math.min(end - next, most);
@@ -133,7 +136,7 @@ final class SnapshotInput {
     }
   }
 
-  /** Tries to have this many bytes in the buffer. */
+  /** Reads until the buffer holds the wanted number of bytes or the stream ends. */
   private void fill(int wanted) throws IOException {
     if (end - next >= wanted) {
       return;
@@ -157,7 +160,7 @@ final class SnapshotInput {
     try {
       return in.read(buffer, end, buffer.length - end);
     } catch (EOFException e) {
-      return -1; // a compressed stream that has been cut
+      return -1; // the compressed stream is truncated
     }
   }
 }

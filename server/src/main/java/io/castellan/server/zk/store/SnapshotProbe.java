@@ -8,9 +8,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a snapshot by a few of its bytes. Stock writes snapshots under their final names, so that
- * a crash leaves pieces of them; those need not be read to be told, and must not be counted when
- * older ones are deleted.
+ * Checks a few bytes of a snapshot to detect an incomplete file without reading all of it. Apache
+ * ZooKeeper writes snapshots under their final names, so a crash leaves partial files, which a
+ * purge must not count as retained snapshots.
  */
 final class SnapshotProbe {
   private static final byte[] END_MARK = {0, 0, 0, 1, '/'};
@@ -21,7 +21,7 @@ final class SnapshotProbe {
   private SnapshotProbe() {}
 
   /**
-   * Returns what shows that the file is not a whole snapshot, or null if nothing does.
+   * Returns why the file is not a complete snapshot, or null if it appears complete.
    *
    * @throws StorageException if it cannot be read
    */
@@ -34,9 +34,10 @@ final class SnapshotProbe {
         case NONE ->
             isAt(file, file.size() - END_MARK.length, END_MARK)
                 ? null
-                : "last bytes: not an end mark (expected: 00 00 00 01 2f)";
-        case GZ -> isAt(file, 0, GZIP_HEAD) ? null : "first bytes: not those of gzip";
-        case SNAPPY -> isAt(file, 0, SNAPPY_HEAD) ? null : "first bytes: not those of snappy";
+                : "the file does not end with the end marker 00 00 00 01 2f";
+        case GZ -> isAt(file, 0, GZIP_HEAD) ? null : "the file does not start with a gzip header";
+        case SNAPPY ->
+            isAt(file, 0, SNAPPY_HEAD) ? null : "the file does not start with a snappy header";
       };
     }
   }
@@ -48,7 +49,7 @@ final class SnapshotProbe {
   }
 
   /**
-   * Returns how a snapshot is compressed whose name does not tell.
+   * Detects a snapshot's compression from its first bytes.
    *
    * @throws StorageException if it cannot be read
    */

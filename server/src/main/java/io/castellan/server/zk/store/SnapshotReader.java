@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads one snapshot. Which of the parts at its end are there is decided by how many bytes are
- * left, so that the files of every release and every setting can be read.
+ * Reads one snapshot file. The number of remaining bytes determines which optional trailers are
+ * present, so files from every release and configuration can be read.
  */
 public final class SnapshotReader {
   private static final Logger log = LoggerFactory.getLogger(SnapshotReader.class);
@@ -57,10 +57,11 @@ public final class SnapshotReader {
   /**
    * Reads a snapshot into a sink.
    *
-   * @param maxLengthBytes the longest path or data to accept, see {@link
+   * @param maxLengthBytes the largest path or data to accept; see {@link
    *     io.castellan.zk.protocol.jute.JuteLimits#maxLengthBytes}
-   * @param nanoTime a monotonic clock, for the lines that tell of progress
-   * @throws JuteException if the file is corrupt; the sink has then received some of it
+   * @param nanoTime a monotonic clock for progress logging
+   * @throws JuteException if the file is corrupt, in which case the sink may have received part of
+   *     it
    * @throws StorageException if the file cannot be read
    */
   public static void read(
@@ -77,11 +78,11 @@ public final class SnapshotReader {
       new SnapshotReader(new SnapshotInput(in, maxLengthBytes), sink, file, nanoTime).readAll();
       sink.endLoad();
     } catch (ZipException e) {
-      throw new JuteException("compressed stream: " + e.getMessage());
+      throw new JuteException("corrupt compressed stream: " + e.getMessage());
     } catch (IOException e) {
       if (compression != SnapshotCompression.NONE
           && !(e instanceof FileSystemException || e instanceof ClosedChannelException)) {
-        throw new JuteException("compressed stream: " + e);
+        throw new JuteException("corrupt compressed stream: " + e);
       }
       throw StorageException.failed("read", path, e);
     }
@@ -123,10 +124,11 @@ public final class SnapshotReader {
       long aclId = in.readLong("acl id");
       List<Acl> acl = acls.get(aclId);
       if (acl == null) {
-        throw JuteException.of("acl id of " + path, aclId, "an id of the table");
+        throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
       }
       if (path.isEmpty() == rootSeen || !(path.isEmpty() || path.startsWith("/"))) {
-        throw new JuteException("path: \"" + path + "\" (expected: the root once, and first)");
+        throw new JuteException(
+            "path: \"" + path + "\" (expected: the root node first, then only absolute paths)");
       }
       rootSeen = true;
       sink.loadNode(path.isEmpty() ? "/" : path, data, acl, readStat());
@@ -134,20 +136,20 @@ public final class SnapshotReader {
       tellProgress();
     }
     if (!rootSeen) {
-      throw new JuteException("nodes: none (expected: at least the root)");
+      throw new JuteException("the snapshot has no nodes, not even the root");
     }
   }
 
   private void tellProgress() {
     if (nodeCount % CLOCK_EVERY == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
       nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
-      log.info("loading a snapshot nodes={} bytes={} file={}", nodeCount, in.position(), file);
+      log.info("Loading a snapshot nodes={} bytes={} file={}", nodeCount, in.position(), file);
     }
   }
 
   /**
-   * The parts that 3.6 and 3.9 have added. A newer release may add more behind them, which is
-   * passed over.
+   * Reads the digest trailer (since 3.6) and the last-zxid trailer (since 3.9). Any further data
+   * from a newer release is ignored.
    */
   private void readTail() throws IOException {
     int bothBytes = SnapshotFormat.DIGEST_TAIL_BYTES + SnapshotFormat.ZXID_TAIL_BYTES;
@@ -167,7 +169,10 @@ public final class SnapshotReader {
     }
   }
 
-  /** Stock writes a zxid of 0 when it has none, and one before the file's may be left over. */
+  /**
+   * Reads the digest trailer. Apache ZooKeeper writes zxid 0 if it has no digest, and may write a
+   * stale one from before the snapshot's zxid; both are ignored.
+   */
   private void readDigest() throws IOException {
     long zxid = in.readLong("digest zxid");
     int version = in.readInt("digest version");

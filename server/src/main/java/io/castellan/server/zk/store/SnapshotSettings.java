@@ -7,43 +7,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How snapshots are written. Stock readers whose digests are on expect the last zxid only behind
- * one, so it is not written without, to a directory that one of them may be started on.
+ * The format options for writing snapshots. Apache ZooKeeper with digests enabled expects the last
+ * zxid only after a digest, so snapshots in the data directory never have the zxid trailer alone.
  *
- * @param digest whether the digest part is written, {@code zookeeper.digest.enabled}
- * @param lastZxid whether the last zxid part follows it, {@code
- *     zookeeper.serializeLastProcessedZxid.enabled}
- * @param lastZxidAlone whether it is written without a digest before it too: only to be sent
+ * @param digest whether to write the digest trailer ({@code zookeeper.digest.enabled})
+ * @param lastZxid whether to write the last-zxid trailer ({@code
+ *     zookeeper.serializeLastProcessedZxid.enabled})
+ * @param lastZxidAlone whether to write that trailer even without a digest, which only exported
+ *     snapshots do
  * @param compression {@code zookeeper.snapshot.compression.method}
  */
 public record SnapshotSettings(
     boolean digest, boolean lastZxid, boolean lastZxidAlone, SnapshotCompression compression) {
   private static final Logger log = LoggerFactory.getLogger(SnapshotSettings.class);
 
-  /** The defaults of a stock server of 3.9. */
+  /** The defaults of Apache ZooKeeper 3.9. */
   public static final SnapshotSettings STOCK =
       new SnapshotSettings(true, true, SnapshotCompression.NONE);
 
-  /** As it is written where it can be. */
+  /** Creates the options for snapshots in the data directory. */
   public SnapshotSettings(boolean digest, boolean lastZxid, SnapshotCompression compression) {
     this(digest, lastZxid, false, compression);
   }
 
-  /** The same for a snapshot that is sent: it must say by itself at which zxid it is. */
+  /** Returns the options for an exported snapshot, which must carry its own zxid. */
   SnapshotSettings toSend() {
     return new SnapshotSettings(digest, lastZxid, true, compression);
   }
 
   /**
-   * What the configuration says. A method of compression that does not exist is told and means none
-   * at all, as in stock, whose directories must not be refused for it.
+   * Reads the options from the config. As in Apache ZooKeeper, an unknown compression method is
+   * logged and treated as no compression.
    */
   static SnapshotSettings of(ZooDisk disk) {
     SnapshotCompression compression = SnapshotCompression.fromSetting(disk.snapshotCompression());
     if (compression == null) {
       log.warn(
-          "zookeeper.snapshot.compression.method: {} (expected: gz, snappy or empty), snapshots are"
-              + " not compressed",
+          "Snapshots are written uncompressed, because zookeeper.snapshot.compression.method has"
+              + " the unknown value {}. Use gz, snappy or an empty value",
           disk.snapshotCompression());
       compression = SnapshotCompression.NONE;
     }

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's state at one moment, to be written as a snapshot: immutable, and read from another
- * thread than its owner's.
+ * An immutable point-in-time view of a server's state, which another thread reads to write a
+ * snapshot.
  */
 public interface SnapshotSource {
   /** Returns the last transaction that has been applied. */
@@ -19,21 +19,21 @@ public interface SnapshotSource {
   /** Returns the open sessions and their timeouts in milliseconds. */
   Map<Long, Integer> sessions();
 
-  /** Shows every node, parents before their children, the same ones at every call. */
+  /** Visits every node, parents before children. Each call visits the same nodes. */
   void forEachNode(Visitor visitor);
 
-  /** Shows the access control list of every node. */
+  /** Visits the ACL of every node. */
   default void forEachAcl(Consumer<List<Acl>> visitor) {
     forEachNode((path, data, acl, stat) -> visitor.accept(acl));
   }
 
-  /** Returns the digest of the tree, or null when none is kept. */
+  /** Returns the tree's digest, or null if digests are disabled. */
   @Nullable TxnDigest digest();
 
-  /** Sees the nodes. */
+  /** Callback for iterating over nodes. */
   @FunctionalInterface
   interface Visitor {
-    /** A node; the root's path is {@code /} or empty. */
+    /** Visits one node. The root's path is {@code /} or empty. */
     void node(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat);
   }
 }

@@ -25,8 +25,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one snapshot. Owned by the thread that calls {@link #write}, which may take as long as it
- * needs: the state it writes does not change.
+ * Writes one snapshot file. Owned by the thread that calls {@link #write}, which may take its time
+ * because the source is immutable.
  */
 public final class SnapshotWriter {
   private static final int FLUSH_BYTES = 1 << 16;
@@ -34,7 +34,10 @@ public final class SnapshotWriter {
   private final OutputStream out;
   private final Adler32 adler = new Adler32();
 
-  /** Of the kind that the log is written from: one kind makes the code of both the quicker. */
+  /**
+   * A direct buffer, like the transaction log's, so that the shared serialization code sees one
+   * buffer type and stays fast.
+   */
   private final ByteBuf pending = Unpooled.directBuffer(2 * FLUSH_BYTES);
 
   private final byte[] chunk = new byte[FLUSH_BYTES];
@@ -58,7 +61,7 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Writes a snapshot that somebody waits for.
+   * Writes a snapshot that a caller is waiting for.
    *
    * @see #write(StoreLayout, SnapshotSource, SnapshotSettings, BooleanSupplier)
    */
@@ -67,12 +70,12 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Writes a snapshot. It gets its name when it is complete and forced; one that was there before
-   * under this name is replaced.
+   * Writes a snapshot to a temporary file, fsyncs it and renames it, replacing any snapshot with
+   * the same name.
    *
-   * @param awaited whether somebody waits for it by now; else it leaves the disk to others
-   * @return where it lies
-   * @throws StorageException if the disk fails; nothing is left behind under a snapshot's name
+   * @param awaited whether a caller is currently waiting; if not, the write rate is reduced
+   * @return the snapshot's path
+   * @throws StorageException if the disk fails; no file with a snapshot name is left behind
    */
   static Path write(
       StoreLayout layout,
@@ -109,7 +112,7 @@ public final class SnapshotWriter {
     try {
       Directories.rename(unfinished, target);
     } catch (StorageException failed) {
-      // One that is said to have failed must not be what the next start loads.
+      // A snapshot that is reported as failed must not be loaded at the next startup.
       throw withoutFile(Files.exists(unfinished) ? unfinished : target, failed);
     }
     return target;
@@ -161,8 +164,8 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Two looks at all nodes, because the table stands before them and the tree has none of its own
-   * numbers.
+   * Writes the ACL table. This needs an extra pass over the nodes, because the table precedes them
+   * and the tree does not assign ACL IDs.
    */
   private void writeAcls(SnapshotSource source) {
     source.forEachAcl(
@@ -192,7 +195,7 @@ public final class SnapshotWriter {
     Long id = aclIds.get(new AclKey(acl));
     if (id == null) {
       throw new IllegalStateException(
-          "acl of " + path + ": appeared while the snapshot was written");
+          "The ACL of " + path + " changed while the snapshot was being written");
     }
     return id;
   }

@@ -14,13 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which the log goes on when the present one is full, made in advance and filled with
- * zeros on another thread. What is written over them needs no further blocks, so that forcing it is
- * one write to the device; where blocks have to be found, each quarter of a megabyte lets all
- * writes wait for some milliseconds.
+ * The next transaction log file, created and zero-filled in advance on another thread. Overwriting
+ * it allocates no blocks, so an fsync is a single device write; block allocation would otherwise
+ * stall all writes at regular intervals.
  *
- * <p>Until it is taken it has a name that no release takes for a log, and holds nothing: one that a
- * crash has left is deleted.
+ * <p>Until it is used, the file holds no data and has a name that no release treats as a log. One
+ * left by a crash is deleted.
  */
 final class SpareLog {
   private static final Logger log = LoggerFactory.getLogger(SpareLog.class);
@@ -31,14 +30,19 @@ final class SpareLog {
   private final Path path;
   private final Executor maker;
 
-  /** Owned by the maker while {@link #wanted} is true and this is 0; else by the txnlog lane. */
+  /**
+   * Owned by the executor while {@link #wanted} is true and this is 0, and by the txnlog lane
+   * otherwise.
+   */
   private volatile long zeroedBytes;
 
   /** Owned by the txnlog lane. */
   private boolean wanted;
 
   /**
-   * @param maker runs one task at a time, on a thread that may wait for the disk
+   * Deletes any leftover file.
+   *
+   * @param maker runs one task at a time, on a thread that may block on the disk
    */
   SpareLog(StoreLayout layout, Executor maker) {
     this.path = layout.logDirectory().resolve(NAME);
@@ -47,10 +51,10 @@ final class SpareLog {
   }
 
   /**
-   * Has the file made, unless it is there or under way. On the txnlog lane.
+   * Starts preallocating the file unless it exists or is in progress. Called on the txnlog lane.
    *
-   * @param expectedBytes how long it is likely to get
-   * @param mostBytes how much room a log has in advance
+   * @param expectedBytes the expected size of the next log
+   * @param mostBytes the configured preallocation size
    */
   void want(long expectedBytes, long mostBytes) {
     if (!wanted) {
@@ -60,12 +64,15 @@ final class SpareLog {
     }
   }
 
-  /** How much of the file is zeros that are on stable storage; 0 while it is not there. */
+  /** Returns the number of fsynced zero bytes, or 0 if the file is not ready. */
   long zeroedBytes() {
     return zeroedBytes;
   }
 
-  /** Gives the file its name as a log; returns null if it was deleted. On the txnlog lane. */
+  /**
+   * Renames the file to a log name and opens it, or returns null if it was deleted. Called on the
+   * txnlog lane.
+   */
   @Nullable AppendFile take(Path name) {
     zeroedBytes = 0;
     wanted = false;
@@ -95,7 +102,7 @@ final class SpareLog {
       steady.force();
       zeroedBytes = bytes;
     } catch (IOException e) {
-      log.debug("no log made in advance, the next one grows as it is written", e);
+      log.debug("Cannot preallocate the next transaction log, so it will grow on demand", e);
     }
   }
 }

@@ -9,25 +9,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Writes a large file beside a log that must be forced all the time: in small steps, each forced by
- * itself, with a pause after it as long as the step took. Owned by one thread.
+ * Writes a large file without stalling the transaction log's fsyncs on the same disk. It writes in
+ * small steps, fsyncs each one, and then pauses for as long as the step took. Not thread-safe.
  *
- * <p>Written at once, the file would stand in memory until its one force brings all of it to the
- * device, and for as long as that takes, half a second for a million nodes, the log's forces stand
- * behind it. This way they wait for one step, a millisecond or two, and the thread leaves the other
- * half of its processor to those who answer clients.
+ * <p>A single fsync at the end would flush the whole file at once and block the log's fsyncs for
+ * that long. With steps they wait for at most one step, and the pauses leave half of the CPU to
+ * request handling.
  *
- * <p>Where nobody waits for the file it takes its time besides, 20 MB a second: a device gives only
- * so much, and the log's forces stand still while it gives nothing. The slowest force in a
- * thousand, beside one snapshot after another, went from 50 ms to 9.
+ * <p>While no caller is waiting for the file, the rate is also limited to about 20 MB per second,
+ * so that it does not use up the device's throughput.
  */
 final class SteadyFile extends OutputStream {
   private static final int STEP_BYTES = 1 << 19;
 
-  /** How long a step and its pause take at least where nobody waits. */
+  /** The minimum duration of a step and its pause while no caller is waiting. */
   private static final long UNHURRIED_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /** A disk that takes longer for a step is so busy that a longer pause would not help it. */
+  /**
+   * The pause limit. If a step takes longer, the disk is so busy that a longer pause would not
+   * help.
+   */
   private static final long MOST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final FileChannel file;
@@ -36,9 +37,9 @@ final class SteadyFile extends OutputStream {
   private long stepBeginNanos = System.nanoTime();
 
   /**
-   * Writes to a file, which the caller closes.
+   * Writes to a file that the caller closes.
    *
-   * @param awaited whether somebody waits for it by now
+   * @param awaited whether a caller is currently waiting for the file
    */
   SteadyFile(FileChannel file, BooleanSupplier awaited) {
     this.file = file;
@@ -64,7 +65,7 @@ final class SteadyFile extends OutputStream {
     }
   }
 
-  /** Returns once everything is on stable storage. */
+  /** Fsyncs the file and its metadata. */
   void force() throws IOException {
     file.force(true);
   }
@@ -87,7 +88,7 @@ final class SteadyFile extends OutputStream {
       TimeUnit.NANOSECONDS.sleep(nanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted between two steps");
+      throw new InterruptedIOException("Interrupted while pausing between file writes");
     }
   }
 }

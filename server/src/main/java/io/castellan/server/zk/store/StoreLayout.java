@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the files of a server lie: {@code version-2} below the data directory holds snapshots and
- * epochs, {@code version-2} below the log directory, which may be the same, holds logs.
+ * The locations of a server's files. Snapshots and epoch files are in {@code dataDir/version-2},
+ * and transaction logs are in {@code dataLogDir/version-2}, which may be the same directory.
  *
- * @param snapshotDirectory with {@code version-2} at its end
- * @param logDirectory with {@code version-2} at its end
+ * @param snapshotDirectory the snapshot directory, ending in {@code version-2}
+ * @param logDirectory the log directory, ending in {@code version-2}
  */
 public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
   private static final Logger log = LoggerFactory.getLogger(StoreLayout.class);
@@ -29,20 +29,20 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
   private static final int HEX = 16;
 
   /**
-   * A file whose name carries a zxid.
+   * A file with a zxid in its name.
    *
-   * @param zxid of a log the first transaction's, of a snapshot the last one's
+   * @param zxid the first zxid of a log, or the last zxid of a snapshot
    */
   public record ZxidFile(Path path, long zxid) {}
 
   /**
-   * The layout below two directories, which are made unless they exist.
+   * Returns the layout for two directories, creating them if necessary.
    *
-   * @param dataDir the setting {@code dataDir}
-   * @param dataLogDir the setting {@code dataLogDir}, or the same as {@code dataDir}
-   * @throws StorageException if they cannot be made or read, or if logs and snapshots lie in each
-   *     other's place, which happens when the two settings are swapped or one of them has been
-   *     added (ZOOKEEPER-2967)
+   * @param dataDir the value of {@code dataDir}
+   * @param dataLogDir the value of {@code dataLogDir}, which defaults to {@code dataDir}
+   * @throws StorageException if they cannot be created or read, or if logs and snapshots are in
+   *     each other's directory, as happens when the two keys are swapped or one is added
+   *     (ZOOKEEPER-2967)
    */
   public static StoreLayout open(Path dataDir, Path dataLogDir) {
     StoreLayout layout = of(dataDir, dataLogDir);
@@ -51,20 +51,21 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     if (!layout.snapshotDirectory.equals(layout.logDirectory)) {
       refuse(
           list(layout.snapshotDirectory, LOG_PREFIX),
-          "a log in the snapshot directory; check dataLogDir");
+          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file"
+              + " there");
       refuse(
           list(layout.logDirectory, SNAPSHOT_PREFIX),
-          "a snapshot in the log directory; check dataDir");
+          "found a snapshot in the log directory. Check dataDir, or move the file there");
     }
     return layout;
   }
 
-  /** The layout below two directories, neither of which needs to exist. */
+  /** Returns the layout for two directories without checking that they exist. */
   public static StoreLayout of(Path dataDir, Path dataLogDir) {
     return new StoreLayout(version2(dataDir), version2(dataLogDir));
   }
 
-  /** Returns the zxid in a snapshot's name, -1 when the name has none. */
+  /** Returns the zxid in a snapshot's file name, or -1 if it has none. */
   public static long snapshotZxid(Path snapshot) {
     String name = withoutSuffix(String.valueOf(snapshot.getFileName()));
     if (!name.startsWith(SNAPSHOT_PREFIX)) {
@@ -86,7 +87,7 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     return snapshotName;
   }
 
-  /** Returns the directory below a configured one that holds its files. */
+  /** Returns the {@code version-2} subdirectory of a configured directory. */
   static Path version2(Path directory) {
     return directory.resolve(VERSION_DIRECTORY);
   }
@@ -96,32 +97,32 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     return list(logDirectory, LOG_PREFIX);
   }
 
-  /** Returns the snapshots, oldest first; compressed ones among them. */
+  /** Returns the snapshots, including compressed ones, oldest first. */
   public List<ZxidFile> snapshots() {
     return list(snapshotDirectory, SNAPSHOT_PREFIX);
   }
 
-  /** Returns where a log lies whose first transaction has this zxid. */
+  /** Returns the path of the log that starts at this zxid. */
   public Path log(long zxid) {
     return logDirectory.resolve(LOG_PREFIX + Long.toHexString(zxid));
   }
 
-  /** Returns where a snapshot lies. */
   Path snapshot(long zxid, SnapshotCompression compression) {
     return snapshotDirectory.resolve(
         SNAPSHOT_PREFIX + Long.toHexString(zxid) + compression.suffix());
   }
 
   /**
-   * Returns where a snapshot is while it is written: a name that no release takes for a snapshot.
+   * Returns the temporary path of a snapshot being written. No release treats this name as a
+   * snapshot.
    */
   static Path unfinished(Path snapshot) {
     return snapshot.resolveSibling(UNFINISHED_PREFIX + snapshot.getFileName());
   }
 
   /**
-   * Deletes snapshots that a crash has left unfinished, and not the {@link SpareLog}: a server that
-   * cuts its history while it runs is about to write to that.
+   * Deletes the unfinished snapshots left by a crash. It keeps the {@link SpareLog}, which a
+   * running server uses right after a TRUNC.
    */
   void deleteUnfinished() {
     try (DirectoryStream<Path> files =
@@ -138,16 +139,19 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
   }
 
   /**
-   * Returns whether the mark is there by which an operator allows a server to start without data
-   * (3.6). Stock's script puts it into the data directory, stock's server looks into the log
-   * directory: both count here.
+   * Returns whether the {@code initialize} file exists, which lets a server start without data
+   * (since 3.6). Apache ZooKeeper's script creates it in dataDir but its server looks in
+   * dataLogDir, so both locations count.
    */
   boolean mayBeEmpty() {
     return Files.exists(snapshotDirectory.resolveSibling(INITIALIZE))
         || Files.exists(logDirectory.resolveSibling(INITIALIZE));
   }
 
-  /** Deletes the mark: there is data now, and the next server without any has lost it. */
+  /**
+   * Deletes the {@code initialize} file once data exists, so that an empty directory later
+   * indicates data loss.
+   */
   void deleteInitialize() {
     Directories.delete(snapshotDirectory.resolveSibling(INITIALIZE));
     Directories.delete(logDirectory.resolveSibling(INITIALIZE));
@@ -173,7 +177,7 @@ public record StoreLayout(Path snapshotDirectory, Path logDirectory) {
     return found;
   }
 
-  /** Passes over names that are not a zxid: editors and operators leave such files. */
+  /** Skips files whose suffix is not a zxid, such as backups left by editors and operators. */
   private static void addIfNumbered(List<ZxidFile> found, Path file, String hex) {
     try {
       found.add(new ZxidFile(file, Long.parseLong(hex, HEX)));

@@ -44,18 +44,20 @@ final class StoreVolumes {
           if (!device.equals(deviceOf.apply(directory))) {
             throw StorageException.refused(
                 directory,
-                "the directory is no longer on the volume that it was on at start; mount that volume again and restart");
+                "the directory is no longer on the volume that it was on at start; mount that"
+                    + " volume again and restart");
           }
           if (Files.notExists(directory)) {
             log.warn(
-                "A ZooKeeper data directory was deleted; creating it again. In an ensemble, check that myid still exists dir={}",
+                "A ZooKeeper data directory was deleted; creating it again. In an ensemble, check"
+                    + " that myid still exists dir={}",
                 directory);
             Directories.create(directory);
           }
         });
   }
 
-  /** The device of a path, or of its nearest ancestor that exists. */
+  /** Returns the device of a path, or of its nearest existing ancestor. */
   private static Object deviceOf(Path path) {
     if (!path.getFileSystem().supportedFileAttributeViews().contains("unix")) {
       return path.getFileSystem();

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills a tree from disk, and compares it with the digests that are found on the way. One that
- * differs is told of and counted, and the server starts, as a stock server does: the data may be
- * good and the digest not, and only the operator can judge that.
+ * Loads a data tree from disk and verifies the stored digests. As in Apache ZooKeeper, a mismatch
+ * is logged and counted but the server still starts, because the digest may be wrong rather than
+ * the data and only the operator can decide.
  */
 final class TreeLoading implements TreeSink {
   private static final Logger log = LoggerFactory.getLogger(TreeLoading.class);
 
-  /** How many of the transactions whose digests differ are named one by one. */
+  /** The number of digest mismatches that are logged individually. */
   private static final int MOST_NAMED = 10;
 
   private final ZnodeTree tree;
@@ -34,7 +34,9 @@ final class TreeLoading implements TreeSink {
   }
 
   /**
-   * @param onReplayed told of each transaction that was replayed
+   * Creates the sink.
+   *
+   * @param onReplayed receives each replayed transaction
    */
   TreeLoading(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     this.tree = tree;
@@ -56,7 +58,8 @@ final class TreeLoading implements TreeSink {
   public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     try {
       tree.loadNode(path, data, acl, stat);
-    } catch (IllegalArgumentException e) { // its parent is missing, say, because a bit has flipped
+    } catch (IllegalArgumentException e) {
+      // for example, a flipped bit made the parent path unknown
       JuteException damaged = new JuteException("node " + path + ": " + e.getMessage());
       damaged.initCause(e);
       throw damaged;
@@ -75,7 +78,7 @@ final class TreeLoading implements TreeSink {
     tree.loadLastZxid(zxid);
   }
 
-  /** Whether the snapshot said at its end how far it goes. */
+  /** Returns whether the snapshot had a last-zxid trailer. */
   boolean lastZxidKnown() {
     return lastZxidKnown;
   }
@@ -92,14 +95,14 @@ final class TreeLoading implements TreeSink {
     tree.apply(txn);
     onReplayed.accept(txn);
     if (tree.digestMismatchCount() > before) {
-      tell("the transaction", txn.zxid());
+      tell("transaction log", txn.zxid());
     }
     compareWithSnapshot();
   }
 
   /**
-   * A snapshot that a stock server took while it served contains some of what followed its zxid;
-   * its digest is that of a later moment, which replay has to reach first.
+   * Checks the snapshot's digest once replay reaches its zxid. A fuzzy snapshot from Apache
+   * ZooKeeper includes later transactions, so its digest refers to a later zxid than its name.
    */
   private void compareWithSnapshot() {
     TxnDigest expected = snapshotDigest;
@@ -109,17 +112,18 @@ final class TreeLoading implements TreeSink {
     snapshotDigest = null;
     if (tree.lastZxid() > snapshotDigestZxid) {
       log.error(
-          "the snapshot's digest is that of a transaction that the log does not have zxid=0x{}",
+          "Cannot verify the snapshot's digest because its zxid is not in the transaction log"
+              + " zxid=0x{}",
           Long.toHexString(snapshotDigestZxid));
     } else if (!tree.compare(expected)) {
-      tell("the snapshot", snapshotDigestZxid);
+      tell("snapshot", snapshotDigestZxid);
     }
   }
 
   private void tell(String source, long zxid) {
     if (tree.digestMismatchCount() <= MOST_NAMED) {
       log.error(
-          "digest mismatch: the tree is not what {} says it is zxid=0x{}",
+          "Digest mismatch between the data tree and the {} zxid=0x{}",
           source,
           Long.toHexString(zxid));
     }

@@ -8,49 +8,49 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What receives a server's state as it is read from disk: a snapshot, then transactions.
+ * Receives a server's state as it is read from disk: a snapshot, then transactions.
  *
- * <p>A snapshot that turns out to be corrupt half-way is followed by another {@link #beginLoad},
- * which forgets all of it.
+ * <p>If a snapshot turns out to be corrupt partway through, another {@link #beginLoad} follows and
+ * discards it.
  */
 public interface TreeSink {
   /**
-   * A snapshot begins; whatever was known before is void.
+   * Starts loading a snapshot and discards any previous state.
    *
-   * @param zxid the last transaction that the snapshot contains for certain; later ones may be in
-   *     it in part, and follow
+   * @param zxid the last transaction that the snapshot fully contains; a fuzzy snapshot may partly
+   *     contain later ones, which are replayed afterwards
    */
   void beginLoad(long zxid);
 
-  /** A session of the snapshot. */
+  /** Loads one session from the snapshot. */
   void loadSession(long sessionId, int timeoutMs);
 
   /**
-   * A node of the snapshot, parents before their children.
+   * Loads one node from the snapshot. Parents come before their children.
    *
-   * @param path of the node; the root's is {@code /}
-   * @param data the sink may keep the array
-   * @param acl the same list object for nodes that had the same entry of the snapshot's table
+   * @param path the node's path; {@code /} for the root
+   * @param data the node's data, which the sink may keep
+   * @param acl the ACL; nodes with the same ACL ID share one list
    */
   void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat);
 
   /**
-   * What the tree's digest is once the transactions up to a zxid have been replayed; a snapshot
-   * need not have one.
+   * Receives the digest that the tree must have after replay reaches a zxid. Not every snapshot has
+   * one.
    *
-   * @param zxid not before the snapshot's
+   * @param zxid the digest's zxid, which is at least the snapshot's
    */
   void loadDigest(long zxid, TxnDigest digest);
 
   /**
-   * The zxid at the snapshot's end, which releases before 3.9 do not write: that of the tree once
-   * the transactions that began before the snapshot was complete are in it.
+   * Receives the last processed zxid from the snapshot's trailer, which releases before 3.9 do not
+   * write. It covers the transactions that started before the snapshot was complete.
    */
   default void loadLastZxid(long zxid) {}
 
-  /** The snapshot is complete and its checksums agree. */
+  /** Finishes loading a snapshot whose checksums are valid. */
   void endLoad();
 
-  /** The next transaction of the log. */
+  /** Applies the next transaction from the log. */
   void replay(LoggedTxn txn);
 }

@@ -21,28 +21,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transaction log as it is written: appends gather, {@link #force} brings them to the disk
- * together. Owned by the txnlog lane.
+ * The transaction log writer. Appends are buffered, and {@link #force} makes them durable together.
+ * Owned by the txnlog lane.
  *
- * <p>A file is made at the first append after {@link #roll}, and is named for that entry. Nothing
- * is ever appended to a file of an earlier run.
+ * <p>The first append after {@link #roll} creates a file named after its zxid. Files from an
+ * earlier process are never appended to.
  *
- * <p>An error leaves the log failed: every later call throws it again. A later transaction would
- * otherwise stand in the log without the one that failed.
+ * <p>After an I/O error every later call rethrows that error. Otherwise later transactions could be
+ * logged without the failed one.
  */
 public final class TxnLog implements TxnLogWriter {
   private static final Logger log = LoggerFactory.getLogger(TxnLog.class);
 
-  /** How much is gathered before it is written, though not forced. */
+  /** The buffered size at which data is written, without an fsync. */
   private static final int GATHER_BYTES = 1 << 18;
 
-  /** How close to the end of the room the next step of it is made, as in stock. */
+  /** The distance from the end of the file at which it is extended, as in Apache ZooKeeper. */
   private static final int ROOM_MARGIN_BYTES = 4096;
 
-  /** How far ahead of what is written the room holds real zeros, where no file was made before. */
+  /**
+   * How far ahead of the write position real zeros are written when the file was not zero-filled in
+   * advance.
+   */
   private static final int ZEROED_BYTES = 1 << 18;
 
-  /** About how long a file gets with stock's settings and small nodes. */
+  /** The typical size of a log with the default config and small nodes. */
   private static final int USUAL_BYTES = 1 << 24;
 
   private final StoreLayout layout;
@@ -65,16 +68,18 @@ public final class TxnLog implements TxnLogWriter {
 
   private boolean truncated;
 
-  /** On which page the first entry begins that has not been forced; -1 when all have been. */
+  /**
+   * The page on which the first entry of the current fsync batch starts, or -1 if there is none.
+   */
   private long batchPage = -1;
 
-  /** How many entries have not been forced. */
+  /** The number of entries in the current fsync batch. */
   private int batchCount;
 
   /**
-   * A log whose first append makes a new file.
+   * Creates a log whose first append opens a new file.
    *
-   * @param nanoTime a monotonic clock, for noticing slow disks
+   * @param nanoTime a monotonic clock for detecting slow fsyncs
    */
   public TxnLog(
       StoreLayout layout, TxnLogSettings settings, LongSupplier nanoTime, LogMetrics metrics) {
@@ -85,7 +90,7 @@ public final class TxnLog implements TxnLogWriter {
     this.metrics = metrics;
   }
 
-  /** The files that a restart needs; this log keeps its part of them current. */
+  /** Returns the tracker of the files that a restart needs, which this log keeps up to date. */
   RecoveryFiles recoveryFiles() {
     return recoveryFiles;
   }
@@ -109,9 +114,9 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   /**
-   * Has the files after the first made in advance from now on. Before the txnlog lane starts.
+   * Preallocates every file after the first. Must be called before the txnlog lane starts.
    *
-   * @param maker runs one task at a time, on a thread that may wait for the disk
+   * @param maker runs one task at a time, on a thread that may block on the disk
    */
   void makeInAdvance(Executor maker) {
     if (settings.preallocBytes() > 0) {
@@ -129,10 +134,7 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  /**
-   * Returns once everything that has been appended is on stable storage; afterwards a file beyond
-   * its limit is rolled.
-   */
+  /** Fsyncs everything appended so far, then rolls the file if it exceeds the size limit. */
   @Override
   public void force() {
     checkUsable();
@@ -150,7 +152,7 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  /** Forces what has been appended and closes the file; the next append begins another. */
+  /** Fsyncs and closes the current file. The next append starts a new one. */
   @Override
   public void roll() {
     checkUsable();
@@ -173,7 +175,7 @@ public final class TxnLog implements TxnLogWriter {
     wantNext(current.position());
   }
 
-  /** Forces what has been appended, unless the log has failed, and closes it. */
+  /** Fsyncs pending appends, unless the log has failed, and closes it. */
   @Override
   public void close() {
     try {
@@ -186,7 +188,7 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  /** Encodes the transaction where it will be written from. */
+  /** Encodes the transaction directly into the write buffer. */
   private int doAppend(LoggedTxn txn) {
     AppendFile current = file == null ? create(txn.zxid()) : file;
     lastZxid = txn.zxid();
@@ -208,11 +210,11 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   /**
-   * Makes entries of one force known as such where they lie on several pages, which may reach the
-   * disk in any order: {@link UnforcedBatch} tells the rest.
+   * Adds the batch marker to an entry that extends beyond the first page of its fsync batch,
+   * because pages can reach the disk in any order. See {@link UnforcedBatch}.
    *
-   * @param first where the entry begins in the file
-   * @param last where its end byte would stand
+   * @param first the entry's start position in the file
+   * @param last the position of its end byte without the marker
    */
   private void markIfOnLaterPage(long first, long last) {
     if (batchPage < 0) {
@@ -274,7 +276,8 @@ public final class TxnLog implements TxnLogWriter {
       Path target = path.resolveSibling("truncated-" + path.getFileName());
       Directories.rename(path, target);
       log.warn(
-          "Another process truncated the open transaction log; a snapshot will replace it. Exclude this directory from log rotation file={} renamedTo={}",
+          "Another process truncated the open transaction log; a snapshot will replace it. Exclude"
+              + " this directory from log rotation file={} renamedTo={}",
           path,
           target);
     }
@@ -293,7 +296,10 @@ public final class TxnLog implements TxnLogWriter {
     boolean slow = tookMs > settings.fsyncWarnMs();
     metrics.onForced(tookMs, slow);
     if (slow) {
-      log.warn("forcing the transaction log was slow ms={} file={}", tookMs, current.path());
+      log.warn(
+          "Slow fsync of the transaction log is delaying writes; check the disk ms={} file={}",
+          tookMs,
+          current.path());
     }
   }
 
@@ -309,8 +315,8 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   /**
-   * Makes the file grow ahead of what is written, so that most forces need not write its size, nor
-   * where its blocks are.
+   * Extends and zero-fills the file ahead of the writes, so that most fsyncs need not update its
+   * size or block map.
    */
   private void makeRoom(AppendFile current, int bytes) {
     long step = settings.preallocBytes();
@@ -325,7 +331,8 @@ public final class TxnLog implements TxnLogWriter {
     long end = current.position() + bytes;
     if (end > zeroedUntil) {
       if (zeroedUntil > 0) {
-        wantNext(USUAL_BYTES); // somebody writes much
+        // the write rate is high enough to justify preallocating the next file
+        wantNext(USUAL_BYTES);
       }
       zeroedUntil = Math.min(end + ZEROED_BYTES, fileSize);
       current.zero(end, zeroedUntil);

@@ -1,19 +1,19 @@
 package io.castellan.server.zk.store;
 
 /**
- * How the log is written.
+ * The options for writing the transaction log.
  *
- * @param preallocBytes in which steps a file grows, {@code zookeeper.preAllocSize}; 0 or less for
- *     not in advance
- * @param sizeLimitBytes after which size a new file begins, {@code zookeeper.txnLogSizeLimitInKb};
+ * @param preallocBytes the increment by which a file grows ({@code zookeeper.preAllocSize}); 0 or
+ *     less disables preallocation
+ * @param sizeLimitBytes the size after which the log rolls ({@code zookeeper.txnLogSizeLimitInKb});
  *     0 or less for no limit
- * @param forceSync whether entries are forced before they count as written, {@code
- *     zookeeper.forceSync}
- * @param fsyncWarnMs how long a force may take without a line in the log, {@code
- *     zookeeper.fsync.warningthresholdms}
+ * @param forceSync whether entries are fsynced before they count as written ({@code
+ *     zookeeper.forceSync})
+ * @param fsyncWarnMs the fsync duration above which a warning is logged ({@code
+ *     zookeeper.fsync.warningthresholdms})
  */
 public record TxnLogSettings(
     long preallocBytes, long sizeLimitBytes, boolean forceSync, long fsyncWarnMs) {
-  /** The defaults of a stock server. */
+  /** Apache ZooKeeper's defaults. */
   public static final TxnLogSettings STOCK = new TxnLogSettings(64L << 20, -1, true, 1000);
 }

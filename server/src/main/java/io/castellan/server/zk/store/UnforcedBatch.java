@@ -6,23 +6,22 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Tells what a power loss has left of entries whose force had not returned, so that nobody was told
- * of them, from damage of entries that had been forced. Owned by one thread.
+ * Distinguishes a batch that a power loss tore before its fsync returned, and that was therefore
+ * never acknowledged, from corruption of fsynced entries. Not thread-safe.
  *
- * <p>The pages of one force reach the disk in any order. If the power is cut meanwhile, pages are
- * missing, which are zeros here since a log is only ever written once, and whole entries may stand
- * behind them. Three things together tell that:
+ * <p>The pages of one fsync reach the disk in any order. Lost pages read as zeros, because a log is
+ * written only once, and valid entries may follow them. The damage counts as a torn batch if all of
+ * these hold:
  *
  * <ul>
- *   <li>The file is the newest: making another forces the one before.
- *   <li>The damage is where at least a sector is missing, rather than wrong.
- *   <li>Every whole entry behind the damage bears the mark {@link LogFormat#LATER_PAGE}, which
- *       tells with which transaction the force began that it belongs to: one that is not after the
- *       first transaction that is missing.
+ *   <li>The file is the newest log, because rolling fsyncs the previous one.
+ *   <li>At least one sector of the damaged range is zeroed rather than merely wrong.
+ *   <li>Every valid entry after the damage has the {@link LogFormat#LATER_PAGE} marker, and its
+ *       batch started at or before the first missing transaction.
  * </ul>
  *
- * <p>What remains is the damage of a disk that has lost what it had confirmed, just in what was
- * forced at last: of that no trace can be left, here as little as at the very end of a log.
+ * <p>A disk that loses part of the last batch after confirming the fsync cannot be detected, just
+ * as with a loss at the very end of a log.
  */
 final class UnforcedBatch {
   private final FileWindow file;
@@ -36,11 +35,11 @@ final class UnforcedBatch {
   }
 
   /**
-   * Whether damage is part of what was never forced.
+   * Returns whether the damage lies within a batch that was never fsynced.
    *
-   * @param damage where the first entry begins that is not whole
-   * @param next where the first whole entry behind it begins
-   * @param missingZxid of the first transaction that is not whole
+   * @param damage the position of the first invalid entry
+   * @param next the position of the first valid entry after it
+   * @param missingZxid the zxid of the first invalid entry
    */
   boolean includes(long damage, long next, long missingZxid) {
     if (!lacksSector(damage, next)) {
@@ -57,11 +56,11 @@ final class UnforcedBatch {
   }
 
   /**
-   * Whether an entry with a wrong checksum is part of what was never forced.
+   * Returns whether an entry with a bad checksum lies within a batch that was never fsynced.
    *
-   * @param damage where it begins
-   * @param length of its bytes, as it stands there
-   * @param missingZxid the one that it should have
+   * @param damage the entry's position
+   * @param length the value of its length field
+   * @param missingZxid its expected zxid
    */
   boolean includesWrong(long damage, int length, long missingZxid) {
     long next = search.find(damage + 1, missingZxid);
@@ -73,10 +72,13 @@ final class UnforcedBatch {
     return mark != null && mark.getByte(0) == LogFormat.LATER_PAGE && lacksSector(damage, last);
   }
 
-  /** Whether a sector is zeros in a range, or the part of one in which the range begins. */
+  /**
+   * Returns whether the range contains a zeroed sector, or starts in a sector whose remainder is
+   * zeroed.
+   */
   private boolean lacksSector(long from, long until) {
     long end = from - from % LogFormat.SECTOR_BYTES + LogFormat.SECTOR_BYTES;
-    // A checksum is never 0, though half of the field that it stands in is.
+    // A checksum is never 0, although the upper half of its field is.
     if (end - from >= Long.BYTES && end <= until && search.firstNonZero(from, end) < 0) {
       return true;
     }
@@ -93,7 +95,7 @@ final class UnforcedBatch {
     return prefix == null ? 0 : prefix.getInt(Long.BYTES);
   }
 
-  /** Whether an entry bears the mark, and its force began with this transaction or before it. */
+  /** Returns whether the entry has the marker and its batch started at or before {@code zxid}. */
   private boolean isForcedWith(long zxid, long entry, int length) {
     ByteBuf blob = file.at(entry + LogFormat.PREFIX_BYTES, length);
     if (blob == null) {
@@ -103,7 +105,7 @@ final class UnforcedBatch {
     try {
       LoggedTxn.read(reader);
     } catch (JuteException e) {
-      return false; // of a newer release, perhaps: nobody knows what it means
+      return false; // perhaps from a newer release, so the marker cannot be located
     }
     int mark = length - LogFormat.MARK_BYTES;
     return reader.remaining() == LogFormat.MARK_BYTES

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.zk.tree.ZnodeTree;
 
-/** An ephemeral node goes with its session, in the same transaction. */
+/** Invariant: an ephemeral node is deleted in the same transaction that closes its session. */
 final class EphemeralsHaveSessions {
   private EphemeralsHaveSessions() {}
 
@@ -12,7 +12,12 @@ final class EphemeralsHaveSessions {
     for (long session : tree.ephemerals().bySession().keySet()) {
       assertTrue(
           tree.sessions().containsKey(session),
-          () -> "server " + server + " has nodes of session " + session + ", which has ended");
+          () ->
+              "server "
+                  + server
+                  + " has ephemeral nodes of session "
+                  + session
+                  + ", which is closed");
     }
   }
 }

@@ -11,7 +11,7 @@ class EstrangementTest {
   private final Estrangement estrangement = new Estrangement(new EnsembleTimes(100, 20, 10));
 
   @Test
-  void isCertainOnceNoLeaderWithoutAQuorumWouldStillSaySo() {
+  void detectsForeignEpochAfterInitLimitPlusSyncLimit() {
     for (long nowMs = 0; nowMs <= INIT_AND_SYNC_MS; nowMs += 1000) {
       assertFalse(estrangement.onTold(nowMs));
     }
@@ -19,7 +19,7 @@ class EstrangementTest {
   }
 
   @Test
-  void isOverWithALeaderThatTheServerFollows() {
+  void resetsAfterServerJoinsLeader() {
     assertFalse(estrangement.onTold(0));
     assertFalse(estrangement.onTold(2000));
     estrangement.end();
@@ -27,7 +27,7 @@ class EstrangementTest {
   }
 
   @Test
-  void beginsAnewWhenNobodyHasSaidSoForLong() {
+  void restartsTimerAfterLongGapBetweenStaleEpochs() {
     assertFalse(estrangement.onTold(0));
     assertFalse(estrangement.onTold(INIT_AND_SYNC_MS + 1));
     assertFalse(estrangement.onTold(INIT_AND_SYNC_MS + 2));

@@ -61,9 +61,12 @@ class FollowingTest {
     return zxids;
   }
 
-  /** A stock leader waits for each of them, and in the end gives up a follower that is silent. */
+  /**
+   * An Apache ZooKeeper leader expects an ACK for every proposal and eventually drops a follower
+   * that omits one.
+   */
   @Test
-  void acknowledgesWhatOthersHadCommittedBeforeItWasForcedHere() {
+  void acksProposalsCommittedBeforeLocalFsync() {
     hear(
         new PeerMessage.NewEpoch(1),
         new PeerMessage.Diff(0),
@@ -83,9 +86,12 @@ class FollowingTest {
     assertEquals(List.of(), acknowledged(following.onForced(FIRST + 4)));
   }
 
-  /** It goes on applying after it has noted which proposals a learner needs. */
+  /**
+   * An Apache ZooKeeper leader keeps applying transactions after it has queued a learner's
+   * proposals.
+   */
   @Test
-  void passesOverWhatTheStateOfABusyStockLeaderContainsAlready() {
+  void skipsProposalsAlreadyContainedInSnapshot() {
     SnapshotImage state = new SnapshotImage(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
     List<Step> steps =
         hear(
@@ -102,16 +108,16 @@ class FollowingTest {
 
     assertEquals(List.of(), steps.stream().filter(Step.Leave.class::isInstance).toList());
     assertEquals(
-        List.of(txn(FIRST + 3)), // what the tree must look like may be wrong, and is left out
+        List.of(txn(FIRST + 3)), // the digest is dropped because the snapshot may be fuzzy
         steps.stream()
             .filter(Step.Log.class::isInstance)
             .map(step -> ((Step.Log) step).txn())
             .toList());
   }
 
-  /** As when the whole state takes longer than {@code initLimit}. */
+  /** A snapshot transfer may take longer than {@code initLimit}. */
   @Test
-  void waitsForALeaderAsLongAsALongMessageOfItGetsOn() {
+  void doesNotTimeOutWhileSnapshotTransferMakesProgress() {
     hear(new PeerMessage.NewEpoch(1));
     for (long nowMs = 15_000; nowMs < 100_000; nowMs += 15_000) {
       following.onMoved(Role.LEADER, nowMs);
@@ -120,11 +126,9 @@ class FollowingTest {
     assertEquals(1, following.onTick(200_000).size());
   }
 
-  /**
-   * The leader tells of a configuration in which it does not lead, or this server only observes.
-   */
+  /** The config sent with NEWLEADER turns this follower into an observer. */
   @Test
-  void servesNobodyWhenItIsToLeave() {
+  void leavesRoleWithoutServingWhenConfigMakesItAnObserver() {
     Roster roster = new Roster(MEMBERS, MEMBERS, true);
     Following learner =
         new Following(
@@ -145,13 +149,15 @@ class FollowingTest {
       steps.addAll(learner.onMessage(Role.LEADER, message, 0, 0));
     }
 
-    assertEquals(new Step.Leave("the configuration has changed"), steps.get(steps.size() - 1));
+    assertEquals(
+        new Step.Leave("a new config changed the leader or this server's role"),
+        steps.get(steps.size() - 1));
     assertEquals(List.of(), steps.stream().filter(Step.Serve.class::isInstance).toList());
   }
 
-  /** ZOOKEEPER-4925: it would never be sent again. */
+  /** ZOOKEEPER-4925: the missing transaction would never be resent. */
   @Test
-  void leavesALeaderThatLeavesOutATransaction() {
+  void leavesLeaderOnZxidGapInProposals() {
     hear(
         new PeerMessage.NewEpoch(1),
         new PeerMessage.Diff(0),
@@ -162,7 +168,9 @@ class FollowingTest {
     assertEquals(
         List.of(new Step.Log(txn(FIRST + 2))), hear(new PeerMessage.Proposal(txn(FIRST + 2))));
     assertEquals(
-        List.of(new Step.Leave("transaction 0x100000004 was proposed after 0x100000002")),
+        List.of(
+            new Step.Leave(
+                "zxid out of sequence: transaction 0x100000004 was proposed after 0x100000002")),
         hear(new PeerMessage.Proposal(txn(FIRST + 4))));
   }
 

@@ -8,7 +8,10 @@ import io.castellan.server.zk.ensemble.quorum.Roster;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The configuration of a simulated server, on a disk that keeps what it is told to force. */
+/**
+ * The active and proposed config of a simulated server, on a disk where only fsynced writes are
+ * sure to survive a crash.
+ */
 final class KeptRoster {
   private static final String ACTIVE = "config";
   private static final String NEXT = "config.next";
@@ -20,7 +23,9 @@ final class KeptRoster {
   private Roster roster;
 
   /**
-   * @param forgetful whether what is written is not forced
+   * Creates the store.
+   *
+   * @param forgetful whether to omit the fsync after each write
    */
   KeptRoster(Disk<?> disk, long serverId, Membership first, boolean changeable, boolean forgetful) {
     this.disk = disk;
@@ -40,7 +45,7 @@ final class KeptRoster {
     return Membership.parse(Objects.requireNonNull(disk.read(file)));
   }
 
-  /** The process starts anew, with what the disk has. */
+  /** Reloads the config from disk, as after a process restart. */
   void restart() {
     roster = read();
   }
@@ -49,7 +54,7 @@ final class KeptRoster {
     return roster;
   }
 
-  /** With what its server goes into an election. */
+  /** Returns the state with which the server enters an election. */
   Candidacy candidacy(long lastZxid, long currentEpoch) {
     ServerLine own = roster.active().find(serverId);
     boolean observes = own != null && own.observer();
@@ -57,7 +62,10 @@ final class KeptRoster {
         roster.electorate(), lastZxid, currentEpoch, observes, roster.active().text());
   }
 
-  /** A configuration that another server tells, if it is newer. */
+  /**
+   * Returns the config received from another server if it is newer than the active one, otherwise
+   * null.
+   */
   @Nullable Membership newer(@Nullable String text) {
     if (!changeable || text == null || text.isEmpty()) {
       return null;

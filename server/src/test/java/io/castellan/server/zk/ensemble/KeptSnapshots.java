@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Which states a simulated server has on its disk; the states themselves are the world's. */
+/**
+ * The snapshots on a simulated server's disk. The disk holds only keys; the simulated ensemble
+ * holds the images.
+ */
 final class KeptSnapshots {
   private static final String FILE = "bases";
 
@@ -33,11 +36,10 @@ final class KeptSnapshots {
     return world.images.get((int) key);
   }
 
-  /** The newest, null for none. */
   /**
-   * What a server has after a start: the last of them, and what was logged since.
+   * Loads the newest snapshot and replays the later transactions from the log.
    *
-   * @param tree an empty one
+   * @param tree an empty tree
    */
   ZnodeTree recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     SnapshotImage last = last();
@@ -69,7 +71,7 @@ final class KeptSnapshots {
     disk.writeForced(FILE, before.isEmpty() ? "" + key : before + "," + key);
   }
 
-  /** Has this one only. */
+  /** Replaces all snapshots with the given one. */
   void replaceAll(SnapshotImage image, boolean forgetful) {
     String key = Long.toString(world.keep(image));
     if (forgetful) {

@@ -27,7 +27,7 @@ final class LeaderRosterTest {
   }
 
   @Test
-  void refusesAConfigurationInWhichNobodyWeighsAnything() {
+  void rejectsConfigInWhichAllWeightsAreZero() {
     Membership last = at(2888, 1);
     LeaderRoster roster =
         new LeaderRoster(new Roster(last, last, true), SELF, SETTINGS, new LearnerTable());
@@ -39,7 +39,7 @@ final class LeaderRosterTest {
   }
 
   @Test
-  void aLastVoterThatMovesLeadsOnFromItsNewPlace() {
+  void soleVoterRemainsLeaderAfterAddressChange() {
     LeaderRoster roster =
         new LeaderRoster(
             new Roster(at(2888, 1), at(2889, 2), true), SELF, SETTINGS, new LearnerTable());

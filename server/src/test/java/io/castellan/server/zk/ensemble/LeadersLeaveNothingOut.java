@@ -5,17 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import java.util.regex.Pattern;
 
 /**
- * What a leader tells a learner has no gap, for a connection delivers all of it or breaks. Learners
- * notice most gaps and begin anew, so that no tree would ever show them.
+ * Invariant: the transactions that a leader sends to a learner have no zxid gap, because a
+ * connection either delivers everything or breaks. Learners detect most gaps and resync, so
+ * comparing trees would not reveal them.
  */
 final class LeadersLeaveNothingOut {
-  private static final Pattern GAP =
-      Pattern.compile("history has a gap|transaction \\w+ (is committed|was proposed|comes)");
+  private static final Pattern GAP = Pattern.compile("zxid out of sequence");
 
   private LeadersLeaveNothingOut() {}
 
-  /** A server leaves its role. */
+  /** Checks the reason for which a server leaves its role. */
   static void check(long server, String why) {
-    assertFalse(GAP.matcher(why).find(), () -> "server " + server + " leaves: " + why);
+    assertFalse(GAP.matcher(why).find(), () -> "server " + server + " left its role: " + why);
   }
 }

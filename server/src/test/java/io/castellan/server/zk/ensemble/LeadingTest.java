@@ -68,19 +68,21 @@ class LeadingTest {
     return steps.stream().anyMatch(Step.Leave.class::isInstance);
   }
 
-  /** {@code leader.maxTimeToWaitForEpoch}, which is never more than {@code initLimit}. */
+  /** The timeout is {@code leader.maxTimeToWaitForEpoch}, capped at {@code initLimit}. */
   @ParameterizedTest
   @CsvSource({"500, 500", "-1, 2000", "9000, 2000"})
-  void givesUpWhenNoQuorumAgreesOnAnEpochInTime(long epochLimitMs, long limitMs) {
+  void stepsDownWhenQuorumDoesNotAckEpochInTime(long epochLimitMs, long limitMs) {
     Leading leading = leading(epochLimitMs);
 
     assertEquals(List.of(), leading.onTick(limitMs));
     assertTrue(leaves(leading.onTick(limitMs + 1)));
   }
 
-  /** Else who has a lot to send to the only other voter there is would never lead. */
+  /**
+   * Otherwise a leader with a large state to send to its only follower could never be established.
+   */
   @Test
-  void waitsForAQuorumAsLongAsALearnerGetsOnWithItsHistory() {
+  void doesNotTimeOutWhileFollowerSyncMakesProgress() {
     Leading leading = leading(-1);
     leading.onMessage(LEARNER, new PeerMessage.Introduction(2, false, 0, 0), 0, 0);
     leading.onMessage(LEARNER, new PeerMessage.EpochPromise(0, 0), 0, 0);
@@ -100,7 +102,10 @@ class LeadingTest {
         id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1000), List.of());
   }
 
-  /** Has a follower, and as its first transaction the session 7, which is to be committed next. */
+  /**
+   * Returns a leader with one synced follower and one uncommitted proposal, which creates session
+   * 7.
+   */
   private Leading established(ZnodeTree tree, boolean forceSnapshot) {
     Leading leading = leading(-1, tree, forceSnapshot);
     hear(leading, LEARNER, new PeerMessage.Introduction(2, false, 0, 0));
@@ -117,10 +122,10 @@ class LeadingTest {
     return steps;
   }
 
-  /** What applies it may wait for the disk, while others have heard of it already. */
+  /** Applying a commit may wait for the disk after the other learners have already received it. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whoComesWhileTheTreeIsBehindGetsWhatIsCommitted(boolean forceSnapshot) {
+  void syncIncludesCommitsNotYetAppliedToTree(boolean forceSnapshot) {
     ZnodeTree tree = new ZnodeTree(new TreeRules(true, false, false));
     Leading leading = established(tree, forceSnapshot);
     commit(leading, FIRST + 1);
@@ -136,9 +141,9 @@ class LeadingTest {
     assertEquals(new PeerMessage.Commit(FIRST + 1), told.get(2));
   }
 
-  /** The tree is about to get there. */
+  /** The tree catches up shortly, so the learner only has to reconnect. */
   @Test
-  void whoComesWhileTheTreeIsBehindWhatIsRememberedMustComeAgain() {
+  void dropsLearnerWhenUnappliedCommitsAreNotInCommittedLog() {
     committedLog = new CommittedLog(0);
     Leading leading = established(new ZnodeTree(new TreeRules(true, false, false)), false);
     commit(leading, FIRST + 1);
@@ -148,9 +153,9 @@ class LeadingTest {
     assertEquals(LATE, ((Step.Drop) steps.get(0)).connection());
   }
 
-  /** A follower's client writes as soon as that has heard of its session. */
+  /** A follower's client may write as soon as the follower has applied its createSession. */
   @Test
-  void appliesWhatFollowersHaveHeardOfBeforeItWaitsForAConfiguration() {
+  void appliesEarlierCommitsBeforePersistingNewConfig() {
     Leading leading = established(new ZnodeTree(new TreeRules(true, false, false)), false);
     Reconfig.Request without = new Reconfig.Request(null, "1", null, -1);
     leading.onRequest(new WriteRequest(CLIENT, 1, OpCode.RECONFIG, without, List.of()), 0);
@@ -168,25 +173,32 @@ class LeadingTest {
         kinds);
   }
 
-  /** Cut off with somebody who wanted to lead, it would never follow in this epoch. */
+  /**
+   * A voter that accepted a later epoch during a partition could never follow in the current one.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void goesForAVoterThatHasPromisedALaterEpochIfItLooksForALeader(boolean looked) {
+  void stepsDownForLookingVoterWithHigherAcceptedEpoch(boolean looked) {
     Leading leading = established(new ZnodeTree(new TreeRules(true, false, false)), false);
     leading.compareHistories(id -> 0, (id, sinceMs) -> looked && id == 1);
     assertEquals(looked, leaves(hear(leading, LATE, new PeerMessage.Introduction(1, false, 5, 0))));
   }
 
-  /** The epoch after it would be negative on every disk. */
+  /** The next epoch would overflow and be persisted as a negative number on every server. */
   @Test
-  void sendsAwayWhoClaimsAnEpochThatCannotBe() {
+  void dropsLearnerWithImplausibleAcceptedEpoch() {
     Leading leading = leading(-1);
     for (long epoch : new long[] {Integer.MAX_VALUE, 1 << 30}) {
       List<Step> steps = hear(leading, LATE, new PeerMessage.Introduction(1, false, epoch, 0));
       assertEquals(
           List.of(
               new Step.Drop(
-                  LATE, "it has promised epoch " + epoch + " (expected: <= " + (1 << 20) + ")")),
+                  LATE,
+                  "the learner's acceptedEpoch "
+                      + epoch
+                      + " is implausibly high (expected: <= "
+                      + (1 << 20)
+                      + ")")),
           steps);
     }
     assertEquals(0, leading.epoch());

@@ -1,27 +1,27 @@
 package io.castellan.server.zk.ensemble;
 
-/** A way to break a promise of the disk, or of the order of steps, on purpose. */
+/** A deliberate durability or ordering bug, used to check that the simulation detects it. */
 enum Mutation {
-  /** Everything is as it should be. */
+  /** No bug is injected. */
   NONE,
-  /** What was appended counts as forced at once, and reaches the disk when it likes. */
+  /** Appended transactions are acknowledged before they are fsynced. */
   ACKNOWLEDGES_WHAT_IS_NOT_FORCED,
-  /** The history is not forced before the epoch that claims it is written (ZOOKEEPER-4646). */
+  /** The synced history is not fsynced before currentEpoch is written (ZOOKEEPER-4646). */
   DOES_NOT_FORCE_THE_HISTORY,
-  /** The epoch is written before the history that it claims (ZOOKEEPER-4643). */
+  /** currentEpoch is written before the synced history (ZOOKEEPER-4643). */
   WRITES_THE_EPOCH_BEFORE_THE_HISTORY,
-  /** The accepted epoch is written and not forced. */
+  /** acceptedEpoch is written without an fsync. */
   FORGETS_ITS_PROMISE,
-  /** The current epoch is written and not forced. */
+  /** currentEpoch is written without an fsync. */
   FORGETS_ITS_EPOCH,
-  /** Messages do not wait for the disk steps before them (ZOOKEEPER-3911). */
+  /** Messages are sent without waiting for preceding disk steps (ZOOKEEPER-3911). */
   SENDS_WITHOUT_WAITING,
-  /** What is cut off comes back after a crash. */
+  /** TRUNC changes only the tree, so the truncated transactions return after a crash. */
   DOES_NOT_TRUNCATE_THE_DISK,
-  /** A state that was taken over is gone after a crash. */
+  /** A snapshot from the leader is written without an fsync. */
   DOES_NOT_FORCE_WHAT_IT_INSTALLS,
-  /** A vote does not count what was logged and not committed. */
+  /** The vote ignores transactions that are logged but not committed. */
   VOTES_FOR_LESS_THAN_ITS_LOG,
-  /** A configuration that is proposed, or in force, is written and not forced. */
+  /** Proposed and active configs are written without an fsync. */
   FORGETS_ITS_CONFIGURATION
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 
-/** At most one leader is ever established in an epoch. */
+/** Invariant: at most one leader is ever established in an epoch. */
 final class OneLeaderPerEpoch {
   private final Map<Long, Long> leaders = new HashMap<>();
 

@@ -5,8 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of a simulated server: each delivers everything once and in order, or breaks. Of
- * the packets underneath some are lost, late or there twice, as the links please.
+ * The TCP-like connections of a simulated server: each delivers every message once and in order, or
+ * breaks. The underlying links may lose, delay or duplicate packets.
  */
 final class Peers {
   private final ZabWorld world;
@@ -24,7 +24,7 @@ final class Peers {
     }
   }
 
-  /** A part of a connection's stream. */
+  /** One packet of a connection. A null message resets the connection. */
   record Segment(long connection, long number, @Nullable PeerMessage message) {}
 
   Peers(ZabWorld world, ZabServer server) {
@@ -45,7 +45,7 @@ final class Peers {
     }
   }
 
-  /** Closes it on this side; the other side hears of it, or not. */
+  /** Closes the local end. The reset sent to the peer may be lost. */
   void close(long connection) {
     Connection open = byId.remove(connection);
     if (open != null) {
@@ -82,7 +82,7 @@ final class Peers {
     } else if (segment.number == open.nextReceived) {
       open.nextReceived++;
       server.onMessage(roleConnection(segment.connection), message);
-    } // else: it was there before
+    } // otherwise the segment is a duplicate
   }
 
   private boolean leads(@Nullable PeerMessage first) {

@@ -9,7 +9,7 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PlannerSettings;
 import io.castellan.server.zk.txn.TxnPlanner;
 
-/** The roles that a simulated server takes up, each with what it works with. */
+/** Creates the leader, follower and observer roles for a simulated server. */
 record PlayedOffices(
     ZabWorld world, Standing standing, Roster roster, CommittedLog committedLog, SessionDesk desk) {
   Leading leading(ZnodeTree tree) {

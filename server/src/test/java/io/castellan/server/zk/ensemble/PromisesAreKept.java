@@ -6,25 +6,26 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a server has told its leader that it has on its disk is there after any crash: the epoch
- * that it has promised, the epoch whose history it has taken, and each transaction that it has
- * acknowledged. Nor does it acknowledge anything of an epoch before the one that it has promised.
+ * Invariant: everything that a server has acknowledged to its leader survives any crash:
+ * acceptedEpoch, currentEpoch and each acknowledged transaction. A server also never acknowledges a
+ * zxid from an epoch below its acceptedEpoch.
  */
 final class PromisesAreKept {
   private final Map<Long, Promises> promises = new HashMap<>();
 
-  /** The last transaction of the history that each epoch begins with. */
+  /** The last zxid of each epoch's initial history. */
   private final Map<Long, Long> historyOf = new HashMap<>();
 
-  /** What a server has told others that it has on its disk. */
+  /** The state that one server has acknowledged as durable. */
   private static final class Promises {
     long acceptedEpoch;
     long currentEpoch;
     long zxid;
 
     /**
-     * Where a later leader has cut the history of the current epoch. That leader has all that was
-     * committed: a crash before its own epoch is taken leaves a shorter history, and nothing lost.
+     * The zxid to which a later leader truncated the current epoch's history. That leader has every
+     * committed transaction, so a crash before the new currentEpoch is written leaves a shorter
+     * history but loses nothing.
      */
     long cutZxid = Long.MAX_VALUE;
   }
@@ -34,15 +35,16 @@ final class PromisesAreKept {
   }
 
   /**
-   * What a server says to its leader is a promise.
+   * Records what a sent message claims to be durable.
    *
-   * @param historyZxid the last transaction of the history that it acknowledges with its epoch
+   * @param historyZxid the last zxid of the history that a NEWLEADER or its ACK refers to
    */
   void onSent(long server, long epoch, PeerMessage message, long historyZxid) {
     Promises made = of(server);
     if (message instanceof PeerMessage.HistoryEnd end) {
       made.cutZxid = Long.MAX_VALUE;
-      if (Zxid.epoch(historyZxid) < end.epoch()) { // else it is told to one that comes late
+      if (Zxid.epoch(historyZxid) < end.epoch()) {
+        // otherwise this NEWLEADER goes to a late learner
         historyOf.putIfAbsent(end.epoch(), historyZxid);
       }
     } else if (message instanceof PeerMessage.EpochPromise) {
@@ -50,9 +52,15 @@ final class PromisesAreKept {
     } else if (message instanceof PeerMessage.Ack ack) {
       assertTrue(
           Zxid.epoch(ack.zxid()) >= made.acceptedEpoch,
-          () -> "server " + server + " acknowledges " + Zxid.hex(ack.zxid()) + " of an old epoch");
+          () ->
+              "server "
+                  + server
+                  + " acknowledged zxid "
+                  + Zxid.hex(ack.zxid())
+                  + " from an epoch below its acceptedEpoch");
       if (Zxid.isFirst(ack.zxid())) {
-        if (made.currentEpoch < Zxid.epoch(ack.zxid())) { // said twice, and meant once
+        if (made.currentEpoch < Zxid.epoch(ack.zxid())) {
+          // NEWLEADER is acknowledged twice; only the first ACK counts
           made.currentEpoch = Zxid.epoch(ack.zxid());
           made.zxid = Math.max(made.zxid, historyZxid);
           made.cutZxid = Long.MAX_VALUE;
@@ -63,37 +71,37 @@ final class PromisesAreKept {
     }
   }
 
-  /** A server's history has gone another way, as its leader has told it. */
+  /** Records that a TRUNC or SNAP cut a server's history back to {@code zxid}. */
   void onCut(long server, long zxid) {
     Promises made = of(server);
     made.zxid = Math.min(made.zxid, zxid);
     made.cutZxid = Math.min(made.cutZxid, zxid);
   }
 
-  /** After a start, a server has all that it has told others. */
+  /** Checks that a restarted server still has everything that it acknowledged. */
   void onStarted(long server, long acceptedEpoch, long currentEpoch, long lastZxid) {
     Promises made = of(server);
     assertTrue(
         acceptedEpoch >= made.acceptedEpoch,
-        () -> "server " + server + " has forgotten its promise of epoch " + made.acceptedEpoch);
+        () -> "server " + server + " lost its acceptedEpoch " + made.acceptedEpoch);
     assertTrue(
         currentEpoch >= made.currentEpoch,
-        () -> "server " + server + " has forgotten its epoch " + made.currentEpoch);
+        () -> "server " + server + " lost its currentEpoch " + made.currentEpoch);
     assertTrue(
         lastZxid >= made.zxid,
-        () -> "server " + server + " has lost what it acknowledged, " + Zxid.hex(made.zxid));
-    assertTrue(acceptedEpoch >= currentEpoch, "epochs on the disk");
+        () -> "server " + server + " lost acknowledged zxid " + Zxid.hex(made.zxid));
+    assertTrue(acceptedEpoch >= currentEpoch, "acceptedEpoch must not be lower than currentEpoch");
     long history = Math.min(historyOf.getOrDefault(currentEpoch, 0L), made.cutZxid);
     assertTrue(
         lastZxid >= history,
         () ->
             "server "
                 + server
-                + " claims the history of epoch "
+                + " has currentEpoch "
                 + currentEpoch
-                + " up to "
+                + ", whose initial history ends at "
                 + Zxid.hex(history)
-                + " and has "
+                + ", but its last zxid is "
                 + Zxid.hex(lastZxid));
   }
 }

@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What holds for ensembles that stay as they are holds for those that change all the time. */
+/** Checks that the Zab invariants also hold while the ensemble is continually reconfigured. */
 class ReconfigSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
   private static final long TROUBLE_MS = 20_000;
 
   @ParameterizedTest
   @CsvSource({"3, 0", "3, 2", "5, 0"})
-  void losesNothingThatWasAcknowledgedWhileTheEnsembleChanges(int voters, int observers) {
+  void losesNoAcknowledgedWriteDuringReconfigs(int voters, int observers) {
     int acknowledged = 0;
     int configurations = 0;
     int handovers = 0;
@@ -25,14 +25,16 @@ class ReconfigSimulationTest {
       configurations += ledger.configurations.size();
       handovers += ledger.handovers;
     }
-    assertTrue(acknowledged > 5 * SEEDS, acknowledged + " writes: there was too much trouble");
-    assertTrue(configurations > 2 * SEEDS, configurations + " configurations");
-    assertTrue(handovers > SEEDS / 5, handovers + " successors were followed");
+    assertTrue(
+        acknowledged > 5 * SEEDS,
+        acknowledged + " acknowledged writes: the faults allowed too little progress");
+    assertTrue(configurations > 2 * SEEDS, configurations + " configs were activated, too few");
+    assertTrue(handovers > SEEDS / 5, handovers + " leader handovers, too few");
   }
 
-  /** The simulation looks at configurations, too. */
+  /** Checks that the simulation can detect a config durability bug. */
   @Test
-  void findsAConfigurationThatIsForgotten() {
+  void detectsConfigWrittenWithoutFsync() {
     AssertionError found = null;
     for (long seed = 1; seed <= 20L * SEEDS && found == null; seed++) {
       try {
@@ -41,7 +43,7 @@ class ReconfigSimulationTest {
         found = e;
       }
     }
-    assertNotNull(found, "nobody misses a configuration");
+    assertNotNull(found, "no seed detected the lost config");
   }
 
   private static ZabWorld run(long seed, int voters, int observers, Mutation mutation) {

@@ -15,9 +15,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a simulated ensemble: goes from server to server with its session, makes ephemeral
- * nodes, and holds against the ensemble what any client may. What it has seen is never undone; what
- * it owns is there for as long as its session is; and its session does not end while it is heard.
+ * A client of the simulated ensemble that moves its session between servers and creates ephemeral
+ * nodes. It checks the client-visible guarantees: the zxid it sees never goes backwards, its
+ * ephemeral nodes exist as long as its session does, and its session does not expire while it sends
+ * heartbeats.
  */
 final class RovingClient {
   static final int TIMEOUT_MS = 4000;
@@ -35,7 +36,7 @@ final class RovingClient {
   private long seenZxid;
   private long heardMs;
 
-  /** When it was told of its session. */
+  /** When the client learned that its session was created. */
   private long madeMs;
 
   private int cxid;
@@ -78,7 +79,7 @@ final class RovingClient {
             } else {
               assertFalse(
                   simulation.nowMs() - madeMs < TIMEOUT_MS / 2,
-                  () -> "session " + sessionId + " was just made, and is refused " + path);
+                  () -> "session " + sessionId + " was just created but failed to create " + path);
             }
           });
       now.ask(sessionId, cxid, OpCode.CREATE, new Create.Request(path, null, Acl.OPEN, EPHEMERAL));
@@ -86,7 +87,7 @@ final class RovingClient {
   }
 
   private void connect(ZabServer to) {
-    // As SessionDoor has it: who has seen more than the server does not come in.
+    // As in ConnectRequestHandler, a server rejects a client that has seen a later zxid.
     if (!to.isServing() || to.tree().lastZxid() < seenZxid) {
       server = null;
       return;
@@ -136,11 +137,11 @@ final class RovingClient {
       enter();
       return;
     }
-    // What it has last said may not have got beyond the server that it was said to.
+    // The last heartbeat may not have been forwarded to the leader.
     long silentMs = simulation.nowMs() - heardMs;
     assertTrue(
         heardMs == 0 || silentMs > TIMEOUT_MS / 2,
-        () -> "session " + sessionId + " has expired after " + silentMs + " ms of silence");
+        () -> "session " + sessionId + " expired after only " + silentMs + " ms of silence");
     world.ledger.expirations++;
     sessionId = 0;
     heardMs = 0;
@@ -151,16 +152,22 @@ final class RovingClient {
     long zxid = at.tree().lastZxid();
     assertTrue(
         zxid >= seenZxid,
-        () -> "session " + sessionId + " sees " + Zxid.hex(zxid) + " after " + Zxid.hex(seenZxid));
+        () ->
+            "session "
+                + sessionId
+                + " saw zxid "
+                + Zxid.hex(zxid)
+                + " after "
+                + Zxid.hex(seenZxid));
     seenZxid = zxid;
     if (!at.tree().sessions().containsKey(sessionId)) {
-      return; // it learns that when it comes back
+      return; // the client learns of the expiry when it reconnects
     }
     for (String path : owned) {
       Znode node = at.tree().image().find(path);
       assertTrue(
           node != null && node.ephemeralOwner() == sessionId,
-          () -> path + " has vanished from server " + at.id() + ", and its session has not");
+          () -> path + " is missing on server " + at.id() + " although its session is alive");
     }
   }
 }

@@ -18,24 +18,27 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The sessions of a simulated server, and the clients that wait for its answers. The tracker is the
- * real one. Sessions with the numbers of servers live for ever: by these the servers write.
+ * The sessions of a simulated server, backed by the real tracker, and the clients that wait for its
+ * responses. A session whose ID is a server ID never expires; the servers use these sessions for
+ * their own writes.
  */
 final class SessionDesk implements LiveSessions {
   private static final long LAST_SERVER = 99;
 
-  /** What stands for the question whether a session is alive. */
+  /** The pseudo cxid of a session revalidation. */
   static final int RESUME = -1;
 
   private final Clock clock;
   private SessionTracker tracker;
   private LiveSessions tracked;
 
-  /** What clients wait for, one thing at a time, by session. */
+  /** The single pending request of each session. */
   private final Map<Long, Waiting> waiting = new HashMap<>();
 
   /**
-   * @param cxid of the request, or {@link #RESUME}
+   * A pending request.
+   *
+   * @param cxid the request's cxid, or {@link #RESUME}
    */
   private record Waiting(int cxid, Consumer<Boolean> answer) {}
 
@@ -56,34 +59,33 @@ final class SessionDesk implements LiveSessions {
     this.tracked = new TrackedSessions(tracker, clock);
   }
 
-  /** Another process, which knows nothing yet. */
+  /** Discards all in-memory state, as a process restart does. */
   void restart() {
     tracker = new SessionTracker(ZabServer.TIMES.tickMs());
     tracked = new TrackedSessions(tracker, clock);
     waiting.clear();
   }
 
-  /** The server has another role: it tells a leader what it hears, or is one. */
+  /** Starts a new role. A learner collects touched sessions to report to its leader. */
   void begin(boolean learns) {
     tracker.collect(learns);
   }
 
-  /** The server serves, and its sessions have their full timeouts before them. */
+  /** Starts serving and gives every session its full timeout. */
   void serve(ZnodeTree tree) {
     tracker.restart(tree.sessions(), clock.monotonicMs());
   }
 
-  /** The server serves nobody any more. */
+  /** Discards the pending requests when the server stops serving. */
   void dropClients() {
     waiting.clear();
   }
 
-  /** Signs of life since the last call. */
+  /** Returns the sessions touched since the last call. */
   Map<Long, Integer> takeHeard() {
     return tracker.takeHeard();
   }
 
-  /** A client is heard. */
   void hear(long sessionId) {
     Session session = tracker.find(sessionId);
     if (session != null) {
@@ -91,12 +93,15 @@ final class SessionDesk implements LiveSessions {
     }
   }
 
-  /** A client waits, and no more for what it waited for before. */
+  /** Registers a pending request, replacing the session's previous one. */
   void await(long sessionId, int cxid, Consumer<Boolean> answer) {
     waiting.put(sessionId, new Waiting(cxid, answer));
   }
 
-  /** What a leader has to ask for when sessions have been silent for too long. */
+  /**
+   * Marks expired sessions as closing and returns the closeSession requests for the leader to
+   * propose.
+   */
   List<WriteRequest> expire() {
     List<Session> expired = tracker.expired(clock.monotonicMs());
     expired.forEach(tracker::setClosing);
@@ -123,7 +128,7 @@ final class SessionDesk implements LiveSessions {
     }
   }
 
-  // What a leader asks.
+  // Methods called by the leader role.
 
   @Override
   public KeeperError check(long sessionId) {

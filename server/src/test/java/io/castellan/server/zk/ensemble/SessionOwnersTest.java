@@ -13,7 +13,7 @@ final class SessionOwnersTest {
 
   private final Set<Long> global = new HashSet<>();
 
-  /** Where sessions may be local, one that nobody knows here passes for another server's. */
+  /** With local sessions enabled, an unknown session is assumed to be local to another server. */
   private final SessionOwners owners =
       new SessionOwners(
           new LiveSessions() {
@@ -40,13 +40,13 @@ final class SessionOwnersTest {
   void noEphemeralNodeOutlivesItsSession() {
     owners.set(ENDED, FOLLOWER);
     owners.asking(FOLLOWER);
-    // Its creation is planned, and not yet committed.
+    // The createSession is proposed but not yet committed.
     assertEquals(KeeperError.OK, owners.checkOwner(ENDED));
     global.add(ENDED);
     assertEquals(KeeperError.OK, owners.checkOwner(ENDED));
     global.remove(ENDED);
     owners.remove(ENDED);
-    // A write that was on its way when it ended.
+    // A write that was in flight when the session closed.
     assertEquals(KeeperError.OK, owners.check(ENDED));
     assertEquals(KeeperError.SESSION_EXPIRED, owners.checkOwner(ENDED));
   }

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Trees are equal wherever their last transactions are, by their digests: so the histories of any
- * two servers are prefixes of one another.
+ * Invariant: trees at the same zxid have the same digest, so the history of one server is always a
+ * prefix of another's or extends it.
  */
 final class TreesAgree {
   private final Map<Long, Long> digests = new HashMap<>();
@@ -17,6 +17,10 @@ final class TreesAgree {
     Long digest = digests.putIfAbsent(zxid, tree.image().digest());
     assertTrue(
         digest == null || digest == tree.image().digest(),
-        () -> "server " + server + " has another tree than others at " + Zxid.hex(zxid));
+        () ->
+            "server "
+                + server
+                + " has a different digest from other servers at zxid "
+                + Zxid.hex(zxid));
   }
 }

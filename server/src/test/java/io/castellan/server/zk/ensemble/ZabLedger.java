@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What somebody who sees the whole world has written down, and holds against it: each method is
- * told of something at the moment when it happens, and fails when it must not. The laws are classes
- * of their own.
+ * Receives the events of all simulated servers as they happen and fails when one violates an
+ * invariant. Each invariant is a separate class. It also counts events, so that tests can check
+ * their coverage.
  */
 final class ZabLedger {
   private final OneLeaderPerEpoch leaders = new OneLeaderPerEpoch();
@@ -20,22 +20,22 @@ final class ZabLedger {
   private final ZxidsGrow zxids = new ZxidsGrow();
   private final PromisesAreKept promises = new PromisesAreKept();
 
-  /** How often each way of synchronising was taken. */
+  /** The number of DIFF, TRUNC and SNAP syncs. */
   final Map<SyncPlan.Kind, Integer> syncs = new EnumMap<>(SyncPlan.Kind.class);
 
-  /** How often a learner was sent a part of the log on disk. */
+  /** The number of syncs that read from the transaction log. */
   int fromDisk;
 
-  /** How often an observer has come to a follower instead of the leader. */
+  /** The number of observer connections to a follower. */
   int ledByFollowers;
 
-  /** The versions of the configurations that were in force anywhere. */
+  /** The versions of the configs that any server activated. */
   final Set<Long> configurations = new HashSet<>();
 
-  /** How many sessions have ended for want of signs of life. */
+  /** The number of expired sessions. */
   int expirations;
 
-  /** How often a server went on with a leader that another had named. */
+  /** The number of times that a server switched to a leader designated by a reconfig. */
   int handovers;
 
   void onEstablished(long server, long epoch, ZnodeTree tree) {
@@ -43,12 +43,12 @@ final class ZabLedger {
     writes.check(server, tree);
   }
 
-  /** A write is acknowledged to its client. */
+  /** Records a write that was acknowledged to its client. */
   void onAcknowledged(String path, long zxid) {
     writes.onAcknowledged(path, zxid);
   }
 
-  /** A server has caught up, and has every write that was acknowledged. */
+  /** Checks that a server that has caught up has every acknowledged write. */
   void onCaughtUp(long server, ZnodeTree tree) {
     writes.check(server, tree);
   }
@@ -59,12 +59,12 @@ final class ZabLedger {
     EphemeralsHaveSessions.check(server, tree);
   }
 
-  /** A server says something to its leader, see {@link PromisesAreKept#onSent}. */
+  /** Records a sent message; see {@link PromisesAreKept#onSent}. */
   void onSent(long server, long epoch, PeerMessage message, long historyZxid) {
     promises.onSent(server, epoch, message, historyZxid);
   }
 
-  /** A leader tells a learner how it gets its history. */
+  /** Counts the message if it is a DIFF, TRUNC or SNAP. */
   void count(PeerMessage message) {
     if (message instanceof PeerMessage.Diff) {
       syncs.merge(SyncPlan.Kind.DIFF, 1, Integer::sum);
@@ -75,7 +75,7 @@ final class ZabLedger {
     }
   }
 
-  /** A server's history has gone another way, as its leader has told it. */
+  /** Records that a TRUNC or SNAP cut a server's history back to {@code zxid}. */
   void onCut(long server, long zxid) {
     promises.onCut(server, zxid);
     zxids.onHistory(server, zxid);
@@ -86,9 +86,9 @@ final class ZabLedger {
     zxids.onHistory(server, lastZxid);
   }
 
-  /** A vote names the end of the log. */
+  /** Checks that a vote carries the last logged zxid. */
   void onVote(long server, long votedZxid, long loggedZxid) {
-    assertEquals(loggedZxid, votedZxid, () -> "vote of server " + server);
+    assertEquals(loggedZxid, votedZxid, () -> "zxid in the vote of server " + server);
   }
 
   int epochCount() {

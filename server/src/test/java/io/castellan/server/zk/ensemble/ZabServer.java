@@ -28,8 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole server but for its sockets and files: the election, the roles, the planner and the tree
- * are the real ones; the shell around them is played here, on a disk that forgets.
+ * A complete server without sockets or files. The election, the roles, the planner and the tree are
+ * the real ones; the code that drives them is simulated, on a disk that can lose writes that were
+ * not fsynced.
  */
 final class ZabServer implements Host.Program {
   static final EnsembleTimes TIMES = new EnsembleTimes(200, 10, 5);
@@ -85,22 +86,24 @@ final class ZabServer implements Host.Program {
     return host.id();
   }
 
-  /** The process hears and talks however slow it is. */
+  /** Returns the disk. The server keeps exchanging messages however slow the disk is. */
   Disk<?> disk() {
     return disk;
   }
 
-  /** Whether it answers clients. */
   boolean isServing() {
     return serving && !leaving && !host.isPaused();
   }
 
-  /** How often it has begun to serve. */
+  /** Returns the number of times that the server has started serving. */
   long service() {
     return service;
   }
 
-  /** Whether it has served without a break since it began to for that many times. */
+  /**
+   * Returns whether the server has served without interruption since the given serving period
+   * began.
+   */
   boolean serves(long since) {
     return isServing() && service == since;
   }
@@ -125,7 +128,7 @@ final class ZabServer implements Host.Program {
     return role;
   }
 
-  // Life.
+  // Start and crash.
 
   @Override
   public void onStart() {
@@ -143,7 +146,7 @@ final class ZabServer implements Host.Program {
     recover(committedLog::add);
     long logEpoch = Zxid.epoch(tree.lastZxid());
     acceptedEpoch = readLong("accepted");
-    // As EpochFiles has it: a crash may have come between a history and its epoch.
+    // As in EpochFiles, allow for a crash between writing the history and writing currentEpoch.
     currentEpoch = Math.max(readLong("current"), Math.min(logEpoch, acceptedEpoch));
     world.ledger.onStarted(id(), acceptedEpoch, currentEpoch, tree.lastZxid());
     election = new Election(id(), candidacy(), ELECTION);
@@ -189,7 +192,7 @@ final class ZabServer implements Host.Program {
     }
     carryOut(current, current.onMessage(from, message, simulation.nowMs()));
     if (current.isAbandoned()) {
-      leave("those who elected it vote for another");
+      leave("the servers that elected this leader now vote for another");
     }
   }
 
@@ -289,12 +292,12 @@ final class ZabServer implements Host.Program {
     carryOut(role.onClosed(connection));
   }
 
-  /** A client has come with its session. */
+  /** Revalidates the session of a reconnecting client. */
   void resume(long sessionId, int timeoutMs) {
     carryOut(role.onResume(sessionId, timeoutMs));
   }
 
-  /** A client wants something changed. */
+  /** Submits a client's write. */
   void ask(long sessionId, int cxid, OpCode op, Object body) {
     WriteRequest request = new WriteRequest(sessionId, cxid, op, body, List.of());
     carryOut(role.onRequest(request, host.nowMs()));
@@ -328,7 +331,7 @@ final class ZabServer implements Host.Program {
     stepping = false;
   }
 
-  /** Carries out a step; false when the disk has to do it, and the next ones wait. */
+  /** Executes a step. Returns false if it was handed to the disk and later steps must wait. */
   private boolean isDone(Step step) {
     if (step instanceof Step.LogPlanned planned) {
       append(planned.txn().txn());
@@ -341,7 +344,7 @@ final class ZabServer implements Host.Program {
     } else if (step instanceof Step.Send send) {
       send.to().forEach(connection -> send(connection, send.message()));
     } else if (step instanceof Step.Drop drop) {
-      simulation.trace("server " + id() + " drops " + drop.why());
+      simulation.trace("server " + id() + " drops a learner: " + drop.why());
       peers.close(drop.connection());
     } else if (step instanceof Step.Serve serve) {
       serve(serve);
@@ -412,7 +415,10 @@ final class ZabServer implements Host.Program {
     }
   }
 
-  /** A step that is left out matters for a moment only, and must not take all night to find. */
+  /**
+   * Crashes the server at random just after an epoch write. An injected bug is exposed only
+   * briefly, and would otherwise take too many seeds to find.
+   */
   private void crashWhereItHurts() {
     if (world.mutation != Mutation.NONE && simulation.chance(0.2)) {
       host.after(disk.writeMs(), () -> world.crashUnlessCalm(host));
@@ -438,12 +444,12 @@ final class ZabServer implements Host.Program {
       host.after(0, () -> carryOut(role.onForced(txn.zxid())));
     }
     if (!serving && world.mutation == Mutation.DOES_NOT_FORCE_THE_HISTORY) {
-      return; // it is with the next write that somebody wants
+      return; // the fsync comes with the next client write
     }
     force();
   }
 
-  /** One force serves all that was appended before it. */
+  /** Starts an fsync that covers everything appended so far. */
   private void force() {
     if (forcing) {
       return;
@@ -468,7 +474,7 @@ final class ZabServer implements Host.Program {
     return log.isEmpty() ? NEVER : log.get(log.size() - 1).zxid();
   }
 
-  /** As {@code LoggedHistory} has it: the beginning of an epoch is no transaction. */
+  /** Mirrors the real transaction log search, where the first zxid of an epoch has no log entry. */
   private boolean isLogged(long zxid) {
     List<LoggedTxn> log = disk.log();
     return log.stream().anyMatch(txn -> txn.zxid() == zxid)
@@ -488,7 +494,7 @@ final class ZabServer implements Host.Program {
     recover(txn -> {});
   }
 
-  /** Cuts what is later, saves the state, and forgets the way that led elsewhere. */
+  /** Truncates later transactions, saves the leader's snapshot, and discards the divergent log. */
   private void install(SnapshotImage image) {
     startsAnew = false;
     world.ledger.onCut(id(), image.zxid());
@@ -574,7 +580,7 @@ final class ZabServer implements Host.Program {
     afterSteps(() -> onLeft(next));
   }
 
-  /** In turn: whatever the role had still under way is behind it by then. */
+  /** Runs the task after all pending steps have executed. */
   private void afterSteps(Runnable task) {
     if (stepping) {
       host.after(1, () -> afterSteps(task));
@@ -588,7 +594,7 @@ final class ZabServer implements Host.Program {
     if (!disk.log().isEmpty()) {
       world.ledger.onVote(id(), tree.lastZxid(), Math.max(lastLogged(), tree.lastZxid()));
     }
-    if (simulation.chance(0.2)) { // a snapshot, as a server takes from time to time
+    if (simulation.chance(0.2)) { // take an occasional snapshot, as a real server does
       snapshots.add(new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
     }
     next.run();

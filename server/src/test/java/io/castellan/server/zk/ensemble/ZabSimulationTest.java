@@ -17,7 +17,7 @@ class ZabSimulationTest {
 
   @ParameterizedTest
   @CsvSource({"3, 0", "3, 1", "5, 0", "5, 2", "1, 1"})
-  void losesNothingThatWasAcknowledgedHoweverBadTheTimesWere(int voters, int observers) {
+  void losesNoAcknowledgedWriteUnderRandomFaults(int voters, int observers) {
     int acknowledged = 0;
     int epochs = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
@@ -25,12 +25,14 @@ class ZabSimulationTest {
       acknowledged += world.ledger.acknowledgedCount();
       epochs += world.ledger.epochCount();
     }
-    assertTrue(acknowledged > 10 * SEEDS, acknowledged + " writes: there was too much trouble");
-    assertTrue(epochs > SEEDS, epochs + " epochs: there was too little trouble");
+    assertTrue(
+        acknowledged > 10 * SEEDS,
+        acknowledged + " acknowledged writes: the faults allowed too little progress");
+    assertTrue(epochs > SEEDS, epochs + " epochs: the faults caused too few elections");
   }
 
   @Test
-  void synchronisesInEachOfTheThreeWays() {
+  void simulationCoversDiffTruncAndSnapSync() {
     Map<SyncPlan.Kind, Integer> syncs = new EnumMap<>(SyncPlan.Kind.class);
     int fromDisk = 0;
     int ledByFollowers = 0;
@@ -40,19 +42,19 @@ class ZabSimulationTest {
       fromDisk += ledger.fromDisk;
       ledByFollowers += ledger.ledByFollowers;
     }
-    assertTrue(fromDisk > 0, "nothing was sent from the disk");
-    assertTrue(ledByFollowers > 0, "no follower has led an observer");
+    assertTrue(fromDisk > 0, "no learner was synced from the transaction log");
+    assertTrue(ledByFollowers > 0, "no observer connected to an observer master");
     for (SyncPlan.Kind kind : SyncPlan.Kind.values()) {
-      assertTrue(syncs.getOrDefault(kind, 0) > 0, () -> kind + " never: " + syncs);
+      assertTrue(syncs.getOrDefault(kind, 0) > 0, () -> kind + " sync never happened: " + syncs);
     }
   }
 
-  /** The simulation looks: whatever step is left out, some seed shows what it was for. */
+  /** Checks the simulation itself: for every injected bug, some seed must violate an invariant. */
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"NONE", "FORGETS_ITS_CONFIGURATION"}) // which is for ensembles that change
-  void findsEveryStepThatIsLeftOut(Mutation mutation) {
+      names = {"NONE", "SKIPS_CONFIG_FSYNC"}) // that bug needs reconfigs
+  void detectsEveryInjectedBug(Mutation mutation) {
     AssertionError found = null;
     for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {
       try {
@@ -61,7 +63,7 @@ class ZabSimulationTest {
         found = e;
       }
     }
-    assertNotNull(found, () -> mutation + " was not found");
+    assertNotNull(found, () -> mutation + " was not detected");
   }
 
   private static ZabWorld run(long seed, int voters, int observers, Mutation mutation) {

@@ -17,15 +17,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** An ensemble, its links, its clients, and everything that must hold. */
+/** A simulated ensemble with its network links, clients and invariant checks. */
 final class ZabWorld {
   private static final long MOST_PAUSE_MS = 1000;
   private static final int CLIENTS = 3;
 
-  /** Longer than a learner may be silent, and than a leader waits for a quorum. */
+  /** Longer than both {@code syncLimit} and {@code initLimit}. */
   private static final long LONGEST_DISK_MS = 3000;
 
-  /** How far clocks may be off. */
+  /** The maximum clock skew. */
   private static final long DAY_MS = 86_400_000;
 
   final Simulation simulation;
@@ -37,18 +37,18 @@ final class ZabWorld {
   final List<ZabServer> servers = new ArrayList<>();
   final Links<Object> links;
 
-  /** Small, so that learners are soon too far behind for a few transactions. */
+  /** Small, so that learners quickly fall behind the committed log. */
   final int commitLogCount;
 
   final boolean forceSnapshot;
 
-  /** Whether followers lead observers ({@code observerMasterPort}). */
+  /** Whether followers accept observers ({@code observerMasterPort}). */
   final boolean observerMasters;
 
-  /** How long a disk takes at most for a write, while all is well with it. */
+  /** The maximum latency of a write on a healthy disk. */
   final long diskMs;
 
-  /** Whether disks stall every now and then. */
+  /** Whether disks stall from time to time. */
   private final boolean disksStall;
 
   long nextConnection = 1;
@@ -62,7 +62,9 @@ final class ZabWorld {
   }
 
   /**
-   * @param reconfigures whether the ensemble is changed all the time
+   * Creates the ensemble.
+   *
+   * @param reconfigures whether to issue reconfigs continually
    */
   ZabWorld(long seed, int voters, int observers, Mutation mutation, boolean reconfigures) {
     this.simulation = new Simulation(seed);
@@ -136,17 +138,15 @@ final class ZabWorld {
     }
   }
 
-  /** No more writes. */
   void endWrites() {
     quiet = true;
   }
 
-  /** Whether nobody writes any more. */
   boolean isQuiet() {
     return quiet;
   }
 
-  /** The number of a session that there was not before. */
+  /** Returns an unused session ID. */
   long newSession() {
     return nextSession++;
   }
@@ -155,7 +155,7 @@ final class ZabWorld {
     return servers.get(simulation.random().nextInt(servers.size()));
   }
 
-  /** Some clock jumps, every now and then. */
+  /** Periodically makes the clock of a random server jump. */
   private void setClocks() {
     if (!quiet) {
       anyServer().host.skew(simulation.between(-DAY_MS, DAY_MS));
@@ -163,7 +163,7 @@ final class ZabWorld {
     }
   }
 
-  /** Some disk takes long for each write, and some other one does no more. */
+  /** Periodically slows down one random disk and restores another. */
   private void stallDisks() {
     if (!calm) {
       anyServer().disk().stall(simulation.between(0, LONGEST_DISK_MS));
@@ -178,28 +178,26 @@ final class ZabWorld {
     }
     ZabServer server = anyServer();
     if (server.isServing()) {
-      // The path of what it makes is the write's name.
+      // The path identifies the write.
       Create.Request write = new Create.Request("/w" + writes++, null, Acl.OPEN, 0);
       server.ask(server.id(), 0, OpCode.CREATE, write);
     }
     simulation.after(simulation.between(0, 60), this::writeNow);
   }
 
-  /** Whether there is no more trouble. */
   boolean isCalm() {
     return calm;
   }
 
-  /** A server dies, unless the bad times are over. */
   void crashUnlessCalm(Host host) {
     if (!isCalm()) {
       host.crash();
     }
   }
 
-  /** Any servers, in any roles, as long as two vote. */
+  /** Periodically reconfigures to a random set of servers and roles with at least two voters. */
   private void reconfigureNow() {
-    if (calm) { // who was left behind must come back without another change
+    if (calm) { // a server that missed a reconfig must rejoin without another one
       return;
     }
     StringBuilder lines = new StringBuilder();
@@ -220,7 +218,10 @@ final class ZabWorld {
     simulation.after(simulation.between(0, MOST_PAUSE_MS), this::reconfigureNow);
   }
 
-  /** The same servers, in two groups and with weights, as long as anybody weighs something. */
+  /**
+   * Returns the same servers in up to two groups with random weights, such that a quorum is
+   * possible.
+   */
   private String grouped(CharSequence lines) {
     Membership plain = Membership.parse(lines.toString());
     while (true) {
@@ -237,7 +238,10 @@ final class ZabWorld {
     }
   }
 
-  /** Somebody whom an observer may learn from: the leader, or a follower where these may lead. */
+  /**
+   * Picks the server that an observer connects to: the leader, or any server if observer masters
+   * are enabled.
+   */
   long observerMaster(long leader) {
     return observerMasters && simulation.chance(0.8) ? anyServer().id() : leader;
   }
@@ -246,20 +250,21 @@ final class ZabWorld {
     return "server.%d=host%d:1:2:%s;3%n".formatted(id, id, role);
   }
 
-  /** A server leaves its role. */
+  /** Traces and checks the reason for which a server leaves its role. */
   void onLeaving(long server, String why) {
-    simulation.trace("server " + server + " leaves: " + why);
+    simulation.trace("server " + server + " leaves its role: " + why);
     LeadersLeaveNothingOut.check(server, why);
   }
 
-  /** Lets all come together, with everybody up and all links good. */
+  /** Stops injecting faults and waits until all servers serve and have the same tree. */
   void awaitAgreement() {
     calm = true;
     links.faults(LinkFaults.NONE);
     servers.forEach(server -> server.disk().stall(diskMs));
-    simulation.runUntil("all serve", 60_000, () -> servers.stream().allMatch(ZabServer::isServing));
+    simulation.runUntil(
+        "all servers are serving", 60_000, () -> servers.stream().allMatch(ZabServer::isServing));
     endWrites();
-    simulation.runUntil("all have the same", 10_000, this::allHaveTheSame);
+    simulation.runUntil("all servers have the same tree", 10_000, this::allHaveTheSame);
     servers.forEach(server -> ledger.onCaughtUp(server.id(), server.tree()));
   }
 

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A server applies each transaction after an older one, unless its history was cut before. */
+/**
+ * Invariant: a server applies transactions in increasing zxid order, except after a restart or
+ * truncation.
+ */
 final class ZxidsGrow {
   private final Map<Long, Long> last = new HashMap<>();
 
@@ -13,10 +16,11 @@ final class ZxidsGrow {
     Long before = last.put(server, zxid);
     assertTrue(
         before == null || before < zxid,
-        () -> "server " + server + " applies " + Zxid.hex(zxid) + " after " + Zxid.hex(before));
+        () ->
+            "server " + server + " applied zxid " + Zxid.hex(zxid) + " after " + Zxid.hex(before));
   }
 
-  /** What a server has now ends there: it has started, or its history is another. */
+  /** Resets a server's last zxid after a restart, TRUNC or SNAP. */
   void onHistory(long server, long lastZxid) {
     last.put(server, lastZxid);
   }

@@ -14,7 +14,7 @@ class CompanyTest {
   private long nowNanos = Long.MAX_VALUE - 1_000_000; // a monotonic clock may overflow
 
   @Test
-  void whoSendsOneWriteAfterTheAnswerToTheLastNeverWaits() {
+  void singleSynchronousClientNeverWaits() {
     Company company = new Company(ZooFlush.STOCK);
     for (int i = 0; i < 1000; i++) {
       assertEquals(0, company.waitNanos(1, nowNanos));
@@ -24,7 +24,7 @@ class CompanyTest {
   }
 
   @Test
-  void writesThatMeetOthersWaitAsLongAsThreeForcesTake() {
+  void concurrentWritesWaitForThreeFsyncDurations() {
     Company company = new Company(ZooFlush.STOCK);
     meet(company, FORCE);
     long waitNanos = company.waitNanos(2, nowNanos);
@@ -35,14 +35,14 @@ class CompanyTest {
   }
 
   @Test
-  void aSlowDiskMakesNobodyWaitLonger() {
+  void capsDelayOnSlowDisk() {
     Company company = new Company(ZooFlush.STOCK);
     meet(company, 100 * FORCE);
     assertEquals(Company.MOST_NANOS, company.waitNanos(2, nowNanos));
   }
 
   @Test
-  void whoIsLeftAloneSoonWaitsNoMore() {
+  void stopsDelayingSoonAfterConcurrencyEnds() {
     Company company = new Company(ZooFlush.STOCK);
     meet(company, FORCE);
     int waited = 0;
@@ -54,9 +54,9 @@ class CompanyTest {
     assertTrue(waited < 50, "" + waited);
   }
 
-  /** As stock does by flushDelay=12 and maxBatchSize=100. */
+  /** Matches Apache ZooKeeper with flushDelay=12 and maxBatchSize=100. */
   @Test
-  void waitsAsConfigured() {
+  void honorsConfiguredFlushDelayAndMaxBatchSize() {
     Company company = new Company(new ZooFlush(12, 4, 100));
     company.onAppended();
     force(company, FORCE, 0);

@@ -12,7 +12,7 @@ class ForcePaceTest {
   private long nowNanos = Long.MAX_VALUE - 1_000_000; // a monotonic clock may overflow
 
   @Test
-  void saysNothingOfADiskBeforeItHasSeenItWork() {
+  void diskIsNotFastUntilEnoughFsyncsAreSampled() {
     for (int i = 0; i < ForcePace.FIRST_COUNT; i++) {
       assertFalse(pace.isQuick());
       force(QUICK);
@@ -21,7 +21,7 @@ class ForcePaceTest {
   }
 
   @Test
-  void aDiskThatTakesLongOnAverageIsNotQuick() {
+  void diskWithHighAverageFsyncLatencyIsNotFast() {
     forceOften(2 * ForcePace.QUICK_NANOS);
     assertFalse(pace.isQuick());
     forceOften(QUICK);
@@ -31,7 +31,7 @@ class ForcePaceTest {
   }
 
   @Test
-  void slowForcesAreRememberedForAThousandTimesTheirTime() {
+  void slowFsyncDisablesInlineFsyncForThousandTimesItsDuration() {
     forceOften(QUICK);
     force(20 * ForcePace.SLOW_NANOS);
     force(ForcePace.SLOW_NANOS);

@@ -9,7 +9,7 @@ class HeldTimeTest {
   private final HeldTime held = new HeldTime();
 
   @Test
-  void countsALongWaitOnceThoughItIsAskedMeanwhile() {
+  void countsLongBlockOnceAcrossSeveralReads() {
     held.begin(ms(1000));
     assertEquals(ms(2000), held.take(ms(3000)));
     assertEquals(ms(2000), held.take(ms(5000)));
@@ -19,7 +19,7 @@ class HeldTimeTest {
   }
 
   @Test
-  void passesOverManyShortWaits() {
+  void ignoresShortBlockedIntervals() {
     for (long at = 0; at < 10_000; at += 100) {
       held.begin(ms(at));
       held.end(ms(at + 99));

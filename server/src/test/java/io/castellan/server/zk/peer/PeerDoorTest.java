@@ -16,11 +16,11 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class PeerDoorTest {
-  /** As ElectionHello is written: version, number, length of the address, address. */
+  /** An encoded ElectionHello: version, server ID, address length and address. */
   private static final String HELLO =
       "ffffffffffff0000" + "0000000000000001" + "00000003" + "613a31";
 
-  /** A learner that introduces itself. */
+  /** An encoded FOLLOWERINFO packet. */
   private static final String FOLLOWER = "0000000b" + "0000000000000000" + "ffffffff" + "ffffffff";
 
   private static EmbeddedChannel door(boolean required) {
@@ -35,7 +35,7 @@ class PeerDoorTest {
         new PeerLogin(new JdkLogin("DIGEST-MD5", "quorum", "name", "zk", password), "host"));
   }
 
-  /** Carries what both say, byte by byte, until neither says anything. */
+  /** Transfers data in both directions, one byte at a time, until both sides are idle. */
   private static void talk(EmbeddedChannel caller, EmbeddedChannel called) {
     boolean spoke = true;
     while (spoke) {
@@ -70,7 +70,7 @@ class PeerDoorTest {
   }
 
   @Test
-  void passesWhatIsSaidOnceItIsProvedByWhom() {
+  void forwardsMessagesAfterSuccessfulAuthentication() {
     for (String first : new String[] {HELLO, FOLLOWER}) {
       EmbeddedChannel caller = login("secret");
       EmbeddedChannel called = door(true);
@@ -84,7 +84,7 @@ class PeerDoorTest {
   }
 
   @Test
-  void sendsAwayWhoDoesNotProveItOnlyWhereItIsRequired() {
+  void rejectsUnauthenticatedPeerOnlyWhenSaslIsRequired() {
     for (String first : new String[] {HELLO, FOLLOWER}) {
       EmbeddedChannel required = door(true);
       required.writeInbound(bytes(first + "0000000000000000"));
@@ -99,7 +99,7 @@ class PeerDoorTest {
   }
 
   @Test
-  void hearsAHelloWithNothingAfterIt() {
+  void forwardsHelloWhenPeerClosesWithoutAuthenticating() {
     EmbeddedChannel asked = door(false);
     asked.writeInbound(bytes(HELLO));
     asked.finish();
@@ -107,7 +107,7 @@ class PeerDoorTest {
   }
 
   @Test
-  void sendsAwayWhoHasAnotherPassword() {
+  void rejectsPeerWithWrongPassword() {
     EmbeddedChannel called = door(true);
     EmbeddedChannel caller = login("guess");
     caller.writeOutbound(bytes(FOLLOWER));

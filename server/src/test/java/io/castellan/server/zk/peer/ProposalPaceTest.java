@@ -29,7 +29,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void aClientThatIsAloneNeverWaits() {
+  void singleSynchronousClientIsNeverDelayed() {
     for (int i = 0; i < 10; i++) {
       plan(ALICE);
       send();
@@ -38,7 +38,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void writesWaitForTheCommitOfThoseBefore() {
+  void holdsWritesUntilPreviousBatchIsCommitted() {
     plan(ALICE);
     send();
     long sent = lastZxid;
@@ -52,7 +52,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void clientsThatHaveBeenAnsweredAreWaitedForUntilAllAreBack() {
+  void holdsBatchUntilAllSessionsOfPreviousBatchWriteAgain() {
     plan(ALICE);
     plan(BOB);
     send();
@@ -65,7 +65,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void whoDoesNotWaitForAnswersIsExpectedToGoOnSo() {
+  void expectsPipeliningSessionToRepeatItsWriteCount() {
     plan(ALICE);
     plan(ALICE);
     plan(BOB);
@@ -79,7 +79,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void nobodyWaitsForLong() {
+  void sendsBatchAfterMaximumDelay() {
     plan(ALICE);
     send();
     nowNanos += ProposalPace.MOST_NANOS / 4;
@@ -90,7 +90,7 @@ class ProposalPaceTest {
   }
 
   @Test
-  void aNewRoleOwesNothingToTheOneBefore() {
+  void resetClearsBatchStateOfPreviousRole() {
     plan(ALICE);
     send();
     plan(BOB);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Who forces the log, on a disk that takes no time at all. */
+/** Tests which thread fsyncs the transaction log when the disk has zero latency. */
 class TxnLogProxyTest {
   private static final int WRITES = 500;
   private static final long PATIENCE_S = 60;
@@ -61,7 +61,7 @@ class TxnLogProxyTest {
     assertNull(failure.get());
   }
 
-  /** Brings a write as an event loop does, and returns who has forced it. */
+  /** Submits a write as an event loop does, and returns the thread that fsynced it. */
   private @Nullable Thread write() throws InterruptedException {
     ErrorTxn txn = ErrorTxn.of(KeeperError.NO_NODE);
     TxnHeader header = new TxnHeader(1, 1, ++zxid, 0, OpCode.ERROR.code());
@@ -72,7 +72,7 @@ class TxnLogProxyTest {
   }
 
   @Test
-  void whoBringsAWriteToAServerAloneForcesIt() throws Exception {
+  void standaloneServerFsyncsOnCallingThread() throws Exception {
     start();
     long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
     Thread last = write();
@@ -82,9 +82,9 @@ class TxnLogProxyTest {
     assertEquals(Thread.currentThread(), last);
   }
 
-  /** The next force may take seconds, during which that thread would hear no sign of life. */
+  /** The next fsync could take seconds, during which an event loop would read no heartbeats. */
   @Test
-  void whoBringsAWriteToAMemberOfAnEnsembleNeverWaitsForItsDisk() throws Exception {
+  void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {
     outbound.join(new NobodyElse());
     start();
     for (int i = 0; i < WRITES; i++) {
@@ -111,7 +111,7 @@ class TxnLogProxyTest {
     public void close() {}
   }
 
-  /** The other servers say nothing. */
+  /** A step executor that puts the server in quorum mode and does nothing. */
   private static final class NobodyElse implements MemberSteps {
     @Override
     public boolean begin(Step step, Runnable next) {

@@ -43,15 +43,17 @@ class DataDirectoriesTest {
     "snappy, snapshot.0.snappy",
     "lzma, snapshot.0"
   })
-  void writesSnapshotsAsConfiguredAndReadsThemBack(String method, String name) throws IOException {
+  void writesSnapshotWithConfiguredCompressionAndReadsItBack(String method, String name)
+      throws IOException {
     startOnce(Map.of("snapshot.compression.method", method));
     assertEquals(List.of(name), snapshots());
     startOnce(Map.of());
-    assertEquals(List.of(name), snapshots(), "it was read, so none had to be written");
+    assertEquals(
+        List.of(name), snapshots(), "the existing snapshot was loaded, so no new one is written");
   }
 
   @Test
-  void leavesOutTheEndsOfSnapshotsThatAreSwitchedOff() throws IOException {
+  void omitsDisabledSnapshotTrailers() throws IOException {
     assertEquals(
         SnapshotFormat.ZXID_TAIL_BYTES,
         snapshotBytes("a", Map.of())
@@ -62,7 +64,7 @@ class DataDirectoriesTest {
   }
 
   @Test
-  void startsFromLogsAloneOnlyWhenTold() throws IOException {
+  void recoversFromLogWithoutSnapshotOnlyWithTrustEmpty() throws IOException {
     LogFiles.write(StoreLayout.open(directory, directory), 1, 3);
     StorageException refused =
         assertThrows(StorageException.class, () -> startOnce(Map.of("digest.enabled", "false")));
@@ -74,7 +76,7 @@ class DataDirectoriesTest {
   }
 
   @Test
-  void refusesMissingDirectoriesThatItMayNotMake() {
+  void rejectsMissingDirectoriesWhenAutocreateIsDisabled() {
     StorageException refused =
         assertThrows(
             StorageException.class, () -> startOnce(Map.of("datadir.autocreate", "false")));
@@ -84,7 +86,7 @@ class DataDirectoriesTest {
   }
 
   @Test
-  void startsWithoutDataOnlyWhereItMay() throws IOException {
+  void startsEmptyWithoutDbAutocreateOnlyIfInitializeFileExists() throws IOException {
     Map<String, String> careful = Map.of("db.autocreate", "false");
     StorageException refused =
         assertThrows(StorageException.class, () -> startOnce(directory, careful));
@@ -96,21 +98,21 @@ class DataDirectoriesTest {
     Path mark = Files.createFile(directory.resolve("initialize"));
     startOnce(directory, careful);
     assertEquals(List.of("snapshot.0"), snapshots());
-    assertFalse(Files.exists(mark), "it counts once");
+    assertFalse(Files.exists(mark), "the initialize file is deleted after the first start");
     startOnce(directory, careful);
   }
 
   @Test
-  void countsADigestThatIsNotTheTrees() {
+  void countsDigestMismatchesDuringReplay() {
     startOnce(Map.of());
     StoreLayout layout = StoreLayout.open(directory, directory);
-    LogFiles.write(layout, 1, 3); // their digests are made up
+    LogFiles.write(layout, 1, 3); // these transactions have bogus digests
     assertEquals(3, startOnce(Map.of()).digestMismatchCount());
     assertEquals(0, startOnce(Map.of("digest.enabled", "false")).digestMismatchCount());
   }
 
   @Test
-  void comparesTheDigestOfASnapshotOnceReplayHasReachedIt() {
+  void checksSnapshotDigestWhenReplayReachesItsZxid() {
     StoreLayout layout = StoreLayout.open(directory, directory);
     LogFiles.writeWithoutDigests(layout, 1, 3);
     ZnodeTree whole = startOnce(Map.of("snapshot.trust.empty", "true"));
@@ -134,7 +136,7 @@ class DataDirectoriesTest {
   }
 
   @Test
-  void tellsOfALongLoadEveryFiveSeconds() {
+  void logsSnapshotLoadProgressEveryFiveSeconds() {
     StoreLayout layout = StoreLayout.open(directory, directory);
     RecordingSink tree = LogFiles.treeOfRoot(1);
     for (int i = 0; i < 4096; i++) {
@@ -147,7 +149,8 @@ class DataDirectoriesTest {
     logger.addAppender(lines);
     try {
       AtomicLong nanos = new AtomicLong();
-      long step = TimeUnit.SECONDS.toNanos(3); // at each look at the clock, every 1024 nodes
+      // per clock read, which happens every 1024 nodes
+      long step = TimeUnit.SECONDS.toNanos(3);
       new Recovery(layout, StoreSettings.STOCK, () -> nanos.addAndGet(step))
           .recover(new RecordingSink());
     } finally {

@@ -20,7 +20,7 @@ class EpochFilesTest {
   @TempDir Path directory;
 
   @Test
-  void takesTheEpochOfTheLogWhereNoFilesAre() throws IOException {
+  void derivesMissingEpochFilesFromLastZxid() throws IOException {
     assertEquals(new EpochFiles.Epochs(7, 7), recover(ZXID_OF_7));
     assertEquals("7", Files.readString(directory.resolve("currentEpoch")));
     assertEquals("7", Files.readString(directory.resolve("acceptedEpoch")));
@@ -28,7 +28,7 @@ class EpochFilesTest {
   }
 
   @Test
-  void writesNothingWithoutData() throws IOException {
+  void writesNoEpochFilesWithoutData() throws IOException {
     assertEquals(new EpochFiles.Epochs(0, 0), recover(-1));
     try (Stream<Path> files = Files.list(directory)) {
       assertEquals(0, files.count());
@@ -36,20 +36,22 @@ class EpochFilesTest {
   }
 
   @Test
-  void readsWhatStockHasWritten() throws IOException {
+  void parsesEpochFilesWithSurroundingWhitespace() throws IOException {
     write("currentEpoch", "8\n");
     write("acceptedEpoch", " 9 ");
     assertEquals(new EpochFiles.Epochs(9, 8), recover(ZXID_OF_7));
   }
 
   @Test
-  void finishesAnEpochThatACrashHasInterrupted() throws IOException {
+  void completesEpochUpdateInterruptedByCrash() throws IOException {
     write("currentEpoch", "6");
     write("acceptedEpoch", "6");
-    assertTrue(refusal().contains("currentEpoch: epoch: 6 (expected: >= 7"), refusal());
+    assertTrue(refusal().contains("currentEpoch: currentEpoch 6 is lower than epoch 7"), refusal());
 
     write("currentEpoch.tmp", "6");
-    assertTrue(refusal().contains("expected: >= 7"), "one that is too old is no reason");
+    assertTrue(
+        refusal().contains("is lower than epoch 7"),
+        "a stale temporary file does not explain the mismatch");
     write("currentEpoch.tmp", "7");
     write("acceptedEpoch", "7");
     assertEquals(new EpochFiles.Epochs(7, 7), recover(ZXID_OF_7));
@@ -63,26 +65,29 @@ class EpochFilesTest {
   }
 
   @Test
-  void hasTheEpochOfItsLogIfItHasPromisedIt() throws IOException {
+  void advancesCurrentEpochToLogEpochIfItWasAccepted() throws IOException {
     write("currentEpoch", "5");
     write("acceptedEpoch", "9");
-    assertEquals(new EpochFiles.Epochs(9, 7), recover(ZXID_OF_7), "not the 9 that was to come");
+    assertEquals(
+        new EpochFiles.Epochs(9, 7),
+        recover(ZXID_OF_7),
+        "currentEpoch follows the log, not acceptedEpoch");
     assertEquals("7", Files.readString(directory.resolve("currentEpoch")));
   }
 
   @Test
-  void refusesAPromiseThatIsOlderThanTheHistory() throws IOException {
+  void rejectsAcceptedEpochBelowCurrentEpoch() throws IOException {
     write("currentEpoch", "8");
     write("acceptedEpoch", "7");
     assertTrue(
-        refusal().contains("acceptedEpoch: epoch: 7 (expected: >= currentEpoch 8)"), refusal());
+        refusal().contains("acceptedEpoch: acceptedEpoch 7 is lower than currentEpoch 8"),
+        refusal());
   }
 
   @Test
-  void refusesWhatIsNoNumber() throws IOException {
+  void rejectsNonNumericEpochFile() throws IOException {
     write("currentEpoch", "seven");
-    assertTrue(
-        refusal().contains("currentEpoch: epoch: \"seven\" (expected: a number)"), refusal());
+    assertTrue(refusal().contains("currentEpoch: the epoch \"seven\" is not a number"), refusal());
   }
 
   @Test

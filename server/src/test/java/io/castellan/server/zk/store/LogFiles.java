@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
 
-/** Logs and empty trees for tests. */
+/** Creates transaction logs and empty trees for tests. */
 final class LogFiles {
   static final int MAX = JuteLimits.DEFAULT_MAX_LENGTH_BYTES;
 
@@ -33,7 +33,7 @@ final class LogFiles {
     return new LoggedTxn(txn.header(), txn.txn(), null);
   }
 
-  /** Writes one file with these transactions, without room in advance. */
+  /** Writes one log file with this range of zxids, without preallocation. */
   static void write(StoreLayout layout, long firstZxid, long lastZxid) {
     write(layout, firstZxid, lastZxid, LogFiles::create);
   }
@@ -56,7 +56,7 @@ final class LogFiles {
     }
   }
 
-  /** Returns where each entry begins, and at last where they end. */
+  /** Returns the start position of each entry, followed by the end of the last one. */
   static List<Long> positions(Path file) {
     List<Long> positions = new ArrayList<>();
     try (LogFileReader reader = new LogFileReader(file, MAX)) {

@@ -19,26 +19,26 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the keys of zoo.cfg that concern the log do to it. */
+/** Tests how the zoo.cfg keys for the transaction log affect it. */
 class LogKeysTest {
   private static final long ONE_FORCE_MS = 600;
 
   @TempDir Path directory;
 
   @Test
-  void makesRoomInStepsOfTheConfiguredSize() throws IOException {
+  void preallocatesInStepsOfPreAllocSize() throws IOException {
     writeTen(Map.of("preAllocSize", "64"));
     assertEquals(16 + 65_536, Files.size(log(1)));
   }
 
   @Test
-  void makesNoRoomWhenToldSo() throws IOException {
+  void doesNotPreallocateWhenPreAllocSizeIsZero() throws IOException {
     writeTen(Map.of("preAllocSize", "0"));
     assertEquals(LogFiles.positions(log(1)).get(10), Files.size(log(1)));
   }
 
   @Test
-  void beginsANewFileAtTheForceThatGoesBeyondTheLimit() {
+  void rollsLogAtFirstFsyncBeyondSizeLimit() {
     write(30, Map.of("txnLogSizeLimitInKb", "1", "preAllocSize", "0"));
     List<StoreLayout.ZxidFile> logs = StoreLayout.of(directory, directory).logs();
     assertTrue(logs.size() >= 3, logs.toString());
@@ -50,16 +50,16 @@ class LogKeysTest {
   }
 
   @Test
-  void countsForcesThatTakeLongerThanTheThreshold() {
+  void countsFsyncsSlowerThanWarningThreshold() {
     assertEquals(0, writeTen(Map.of()).log().slowForceCount());
     assertEquals(
-        10 + 1, // and the one of the close
+        10 + 1, // plus the fsync on close
         writeTen(Map.of("fsync.warningthresholdms", "599")).log().slowForceCount());
     assertEquals(0, writeTen(Map.of("fsync.warningthresholdms", "600")).log().slowForceCount());
   }
 
   @Test
-  void forcesNothingWhenToldSo() {
+  void skipsFsyncWhenForceSyncIsDisabled() {
     ZooKeeperMetrics metrics = writeTen(Map.of("forceSync", "no", "fsync.warningthresholdms", "0"));
     assertEquals(0, metrics.log().slowForceCount());
   }
@@ -68,7 +68,7 @@ class LogKeysTest {
     return write(10, keys);
   }
 
-  /** Transactions of some 100 bytes, each with a force of its own, in a directory that is empty. */
+  /** Writes transactions of about 100 bytes to an empty directory, with one fsync each. */
   private ZooKeeperMetrics write(int count, Map<String, String> keys) {
     deleteAll();
     Map<String, String> entries = new HashMap<>(keys);
@@ -99,7 +99,7 @@ class LogKeysTest {
     return StoreLayout.of(directory, directory).log(zxid);
   }
 
-  /** Whatever is measured takes the time of a slow disk. */
+  /** A clock that advances on every read, so that each fsync appears slow. */
   private static final class SlowClock implements Clock {
     private final AtomicLong nanos = new AtomicLong();
 

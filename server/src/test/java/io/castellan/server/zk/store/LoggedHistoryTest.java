@@ -35,9 +35,9 @@ class LoggedHistoryTest {
     return new LoggedHistory(layout, LogFiles.MAX, sizeFactor, () -> 0);
   }
 
-  /** Entries behind the first page of a force bear a mark, which is none of the learner's. */
+  /** Entries beyond the first page of a batch carry a marker, which must not reach the learner. */
   @Test
-  void readsWhatLiesBetweenTwoTransactionsOverFilesMarksAndEpochs() {
+  void readsRangeAcrossFilesBatchMarkersAndEpochs() {
     LogFiles.write(layout, 1, 300);
     LogFiles.write(layout, 301, 400);
     LogFiles.write(layout, EPOCH_2 + 1, EPOCH_2 + 50);
@@ -60,32 +60,32 @@ class LoggedHistoryTest {
   }
 
   @Test
-  void knowsWhatItCannotTell() {
+  void reportsWhichZxidsCanBeSyncedFromLog() {
     LogFiles.write(layout, 100, 200);
     LogFiles.write(layout, EPOCH_2 + 1, EPOCH_2 + 5);
     LoggedHistory history = history(0);
-    assertFalse(history.reaches(99), "it may lack what came before the first log");
+    assertFalse(history.reaches(99), "the zxid precedes the first log");
     assertTrue(history.reaches(100));
-    assertFalse(history.reaches(201), "nobody has committed it");
-    assertTrue(history.reaches(EPOCH_2), "the epoch began between two that are there");
-    assertFalse(history(-1).reaches(100), "switched off");
+    assertFalse(history.reaches(201), "the zxid was never committed");
+    assertTrue(history.reaches(EPOCH_2), "the epoch starts between two logged transactions");
+    assertFalse(history(-1).reaches(100), "a negative size factor disables log syncs");
     history.distrust(150);
     assertFalse(history.reaches(149));
     assertTrue(history.reaches(150));
   }
 
   @Test
-  void refusesToReadMuchMoreThanASnapshotHolds() throws IOException {
+  void rejectsLogSyncAboveSnapshotSizeFactor() throws IOException {
     LogFiles.write(layout, 1, 100);
     LogFiles.write(layout, 101, 200);
     Files.write(layout.snapshot(100, SnapshotCompression.NONE), new byte[1000]);
     assertFalse(history(0.33).reaches(50));
-    assertTrue(history(0.33).reaches(150), "the file in which it begins does not count");
+    assertTrue(history(0.33).reaches(150), "the file in which reading starts does not count");
     assertTrue(history(1000).reaches(50));
   }
 
   @Test
-  void findsAGapInsteadOfReadingOverIt() {
+  void failsOnZxidGapInRange() {
     LogFiles.write(layout, 1, 10);
     LogFiles.write(layout, 12, 20);
     try (LoggedStretch stretch = history(0).between(5, 20)) {
@@ -99,7 +99,7 @@ class LoggedHistoryTest {
   }
 
   @Test
-  void goesOnWithWhatIsWrittenMeanwhile() {
+  void readsTransactionsAppendedAfterRangeWasOpened() {
     TxnLogSettings settings = new TxnLogSettings(1 << 16, 0, true, 1000);
     try (TxnLog log = new TxnLog(layout, settings, System::nanoTime, new ZooKeeperMetrics().log());
         LoggedStretch stretch = begun(log)) {

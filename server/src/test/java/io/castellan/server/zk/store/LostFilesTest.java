@@ -31,7 +31,7 @@ class LostFilesTest {
   @TempDir Path directory;
 
   @Test
-  void aGapAtTheEndOfAnEpochIsRememberedAfterARestart() throws IOException {
+  void remembersLogGapAtEndOfEpochAcrossRestart() throws IOException {
     ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
     try (DataDirectories directories = open(tree)) {
       writeLog(directories, EPOCH_1 + 1);
@@ -50,7 +50,7 @@ class LostFilesTest {
   }
 
   @Test
-  void aDirectoryIsCreatedAgainOnlyOnItsOwnVolume() throws IOException {
+  void recreatesDeletedDirectoryOnlyOnOriginalVolume() throws IOException {
     StoreLayout layout = StoreLayout.open(directory, directory);
     AtomicInteger device = new AtomicInteger(1);
     StoreVolumes volumes = new StoreVolumes(layout, path -> device.get());

@@ -59,7 +59,7 @@ class MembershipFilesTest {
   }
 
   @Test
-  void movesTheServersToAFileOfTheirOwnAndLeavesTheRestAsItWas() throws Exception {
+  void movesServerLinesToDynamicFileAndPreservesRestOfZooCfg() throws Exception {
     files.activate(FIRST, true, true);
 
     assertEquals(FIRST, read().membership());
@@ -82,7 +82,7 @@ class MembershipFilesTest {
   }
 
   @Test
-  void remembersWhatIsProposedUntilItIsInForce() {
+  void keepsProposedConfigUntilItIsActivated() {
     files.activate(FIRST, true, true);
     files.keepProposal(SECOND);
 
@@ -95,13 +95,13 @@ class MembershipFilesTest {
     assertFalse(Files.exists(directory.resolve("zoo.cfg.dynamic.next")));
   }
 
-  /** The disk refuses the file that a name stands for when a directory is in its place. */
+  /** Makes writes to a file fail by putting a directory in place of its temporary file. */
   private void refuse(String name) throws Exception {
     Files.createDirectories(directory.resolve(name + ".tmp"));
   }
 
   @Test
-  void remembersAProposalThatHasNoPlaceBesideTheConfiguration() throws Exception {
+  void storesProposedConfigInDataDirWhenNextFileIsUnwritable() throws Exception {
     files.activate(FIRST, true, true);
     refuse("zoo.cfg.dynamic.next");
     files.keepProposal(SECOND);
@@ -116,11 +116,13 @@ class MembershipFilesTest {
   }
 
   @Test
-  void remembersWhatIsInForceWhereNothingCanBeWrittenBesideTheConfiguration() throws Exception {
+  void storesActiveConfigInDataDirWhenConfigDirectoryIsUnwritable() throws Exception {
     refuse("zoo.cfg");
     refuse("zoo.cfg.dynamic.next");
     files.activate(read().membership().at(FIRST.version()), true, false);
-    assertFalse(Files.exists(directory.resolve("ensemble.next")), "there is nothing to forget");
+    assertFalse(
+        Files.exists(directory.resolve("ensemble.next")),
+        "unchanged membership needs no fallback file");
 
     files.keepProposal(SECOND);
     files.activate(SECOND, true, false);
@@ -129,7 +131,7 @@ class MembershipFilesTest {
   }
 
   @Test
-  void leavesTheLastWordToTheOperator() throws Exception {
+  void ignoresFallbackConfigAfterOperatorEditsZooCfg() throws Exception {
     refuse("zoo.cfg");
     refuse("zoo.cfg.dynamic.next");
     files.keepProposal(SECOND);
@@ -141,7 +143,7 @@ class MembershipFilesTest {
   }
 
   @Test
-  void doesNotReturnWhereThereIsNoPlaceAtAll() throws Exception {
+  void failsWhenProposedConfigCannotBeStoredAnywhere() throws Exception {
     refuse("zoo.cfg.dynamic.next");
     refuse("ensemble.next");
 
@@ -149,7 +151,7 @@ class MembershipFilesTest {
   }
 
   @Test
-  void keepsTheFileOfTheOperator() throws Exception {
+  void backsUpOriginalZooCfg() throws Exception {
     String before = Files.readString(cfg, StandardCharsets.ISO_8859_1);
     files.backUp();
     files.activate(FIRST, true, false);

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A directory after a crash at each moment of its life: the server starts, and everything that was
- * forced is there.
+ * Crashes a data directory at every point of a workload, and checks that it recovers with
+ * everything that was fsynced.
  */
 class PowerLossTest {
   private static final TxnLogSettings SETTINGS = new TxnLogSettings(16 << 10, 60_000, true, 1000);
@@ -39,14 +39,14 @@ class PowerLossTest {
   @TempDir Path real;
   @TempDir Path scratch;
 
-  /** What was acknowledged by when: moments of the journal, and the last zxid then. */
+  /** The last acknowledged zxid at each position of the disk journal. */
   private final TreeMap<Integer, Long> acknowledged = new TreeMap<>();
 
   private int restored;
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void keepsWhatWasForcedWhateverElseIsLost(long seed) throws IOException {
+  void recoversAllFsyncedTransactionsAfterCrashAtAnyPoint(long seed) throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     live(disk, 0, new Random(seed), 12);
     CrashReplay replay = new CrashReplay(disk.journal());
@@ -61,21 +61,24 @@ class PowerLossTest {
       for (long chance = 0; chance < 3; chance++) {
         Path torn = target();
         replay.afterPowerCut(seed * 1000 + chance, torn);
-        check(torn, moment, "power cut, seed " + seed + ", chance " + chance);
+        check(torn, moment, "power cut, seed " + seed + ", variant " + chance);
       }
     }
   }
 
-  /** What a killed run has written is used by the next one, and must not be lost under it. */
+  /**
+   * A restarted server builds on data that the killed process never fsynced, so recovery must make
+   * that data durable.
+   */
   @Test
-  void keepsWhatItHasFoundAfterAKillThroughAPowerLoss() throws IOException {
+  void dataRecoveredAfterKillSurvivesLaterPowerLoss() throws IOException {
     FaultyDisk first = FaultyDisk.over(real);
     StoreLayout layout = live(first, 0, new Random(7), 5);
     TxnLog unforced = open(layout);
     for (long zxid = 1; zxid <= 40; zxid++) {
       unforced.append(LogFiles.create(lastAcknowledged(Integer.MAX_VALUE) + zxid));
     }
-    // Written as by a run that was killed before its force returned.
+    // Simulates a process that was killed before its fsync returned.
     first.failWhen(FileOperation.of(Kind.FORCE), FaultyDisk.INPUT_OUTPUT_ERROR);
     assertThrows(StorageException.class, unforced::force);
     unforced.close();
@@ -98,7 +101,7 @@ class PowerLossTest {
 
   @ParameterizedTest
   @ValueSource(strings = {FaultyDisk.NO_SPACE, FaultyDisk.INPUT_OUTPUT_ERROR})
-  void anyOperationMayFailAndNothingIsAcknowledgedAfterIt(String reason) throws IOException {
+  void losesNoAcknowledgedTransactionWhenAnyDiskOperationFails(String reason) throws IOException {
     int changes = countChanges();
     for (int n = 1; n <= changes; n++) {
       Path directory = target();
@@ -118,7 +121,7 @@ class PowerLossTest {
   }
 
   @Test
-  void aSnapshotThatFailsLeavesNothingThatLooksLikeOne() throws IOException {
+  void failedSnapshotLeavesNoSnapshotFile() throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     StoreLayout layout = live(disk, 0, new Random(6), 2);
     disk.forgetOperations();
@@ -134,9 +137,9 @@ class PowerLossTest {
     }
   }
 
-  /** A page that is lost of what had been forced is no reason to forget what stands behind it. */
+  /** Losing an fsynced page must not silently discard the entries after it. */
   @Test
-  void refusesToStartWhereAPageOfWhatWasForcedIsMissing() throws IOException {
+  void failsRecoveryWhenFsyncedPageIsMissing() throws IOException {
     StoreLayout layout = StoreLayout.open(real, real);
     snapshot(layout, 0);
     try (TxnLog log = open(layout)) {
@@ -157,12 +160,12 @@ class PowerLossTest {
       StorageException refused =
           assertThrows(
               StorageException.class, () -> recover(layout, new RecordingSink()), "page " + page);
-      assertTrue(String.valueOf(refused.getMessage()).contains("a whole entry follows"));
+      assertTrue(String.valueOf(refused.getMessage()).contains("a valid entry follows"));
     }
   }
 
   @Test
-  void refusesAWrongBitInWhatWasForcedAtLast() throws IOException {
+  void failsRecoveryOnFlippedBitInLastBatch() throws IOException {
     StoreLayout layout = StoreLayout.open(real, real);
     snapshot(layout, 0);
     try (TxnLog log = open(layout)) {
@@ -179,7 +182,7 @@ class PowerLossTest {
     }
   }
 
-  /** A life: batches of transactions, small and large, with snapshots between them. */
+  /** Writes small and large batches of transactions with occasional snapshots. */
   private StoreLayout live(FaultyDisk disk, long lastZxid, Random random, int batches) {
     StoreLayout layout = StoreLayout.open(disk.root(), disk.root());
     if (lastZxid == 0) {
@@ -207,7 +210,7 @@ class PowerLossTest {
     return layout;
   }
 
-  /** One that takes several pages, zeros among them. */
+  /** Returns a transaction that spans several pages and contains runs of zeros. */
   private static LoggedTxn large(long zxid, Random random) {
     byte[] data = new byte[3000 + random.nextInt(20_000)];
     for (int i = 0; i < data.length; i += 1 + random.nextInt(300)) {
@@ -227,7 +230,7 @@ class PowerLossTest {
   }
 
   private void check(Path directory, int moment, String how) throws IOException {
-    String what = how + ", moment " + moment;
+    String what = how + ", journal position " + moment;
     long promised = lastAcknowledged(moment);
     RecordingSink sink = new RecordingSink();
     StoreLayout layout = StoreLayout.open(directory, directory);
@@ -241,7 +244,7 @@ class PowerLossTest {
     List<Long> zxids = sink.zxids();
     long first = last - zxids.size() + 1;
     assertEquals(LongStream.rangeClosed(first, last).boxed().toList(), zxids, what);
-    assertEquals(last, recover(layout, new RecordingSink()), what + ", started again");
+    assertEquals(last, recover(layout, new RecordingSink()), what + ", second recovery");
   }
 
   private long lastAcknowledged(int moment) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what it receives, and gives it out again as something to be written. */
+/** A tree sink that records what it receives and can serve it as a snapshot source. */
 final class RecordingSink implements TreeSink, SnapshotSource {
   record Node(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {}
 

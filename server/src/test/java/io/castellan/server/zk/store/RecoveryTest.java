@@ -30,7 +30,7 @@ class RecoveryTest {
   }
 
   @Test
-  void startsEmptyWhereNothingIs() {
+  void startsEmptyInEmptyDirectory() {
     RecordingSink sink = new RecordingSink();
     Recovery.Recovered recovered = recover(sink);
     assertEquals(0, recovered.lastZxid());
@@ -40,7 +40,7 @@ class RecoveryTest {
   }
 
   @Test
-  void replaysWhatFollowsTheNewestSnapshot() {
+  void replaysTransactionsAfterNewestSnapshot() {
     snapshot(0);
     snapshot(3);
     LogFiles.write(layout, 1, 2);
@@ -54,7 +54,7 @@ class RecoveryTest {
   }
 
   @Test
-  void fallsBackToAnOlderSnapshotWhenTheNewestIsCorrupt() throws IOException {
+  void fallsBackToOlderSnapshotWhenNewestIsCorrupt() throws IOException {
     snapshot(0);
     Path newest = snapshot(3);
     LogFiles.write(layout, 1, 5);
@@ -73,7 +73,8 @@ class RecoveryTest {
     for (int size = 0; size < whole.length; size++) {
       Files.write(newest, Arrays.copyOf(whole, size));
       Path used = recover(new RecordingSink()).snapshot();
-      // Cut right behind its first or second seal, it is what an older release writes.
+      // Truncated exactly after its first or second checksum, the file is a valid snapshot of an
+      // older release.
       boolean olderForm =
           size == whole.length - SnapshotFormat.ZXID_TAIL_BYTES
               || size
@@ -85,12 +86,16 @@ class RecoveryTest {
     }
   }
 
-  /** The head of a compressed stream holds times and flags of which nothing depends. */
+  /**
+   * Some bit flips are harmless, because a compressed stream's header holds unused timestamps and
+   * flags.
+   */
   @ParameterizedTest
   @EnumSource(
       value = SnapshotCompression.class,
       names = {"GZ", "SNAPPY"})
-  void readsACompressedSnapshotWholeOrNotAtAll(SnapshotCompression compression) throws IOException {
+  void loadsDamagedCompressedSnapshotCorrectlyOrSkipsIt(SnapshotCompression compression)
+      throws IOException {
     snapshot(0);
     RecordingSink tree = LogFiles.treeOfRoot(3);
     tree.sessions.put(5L, 30_000);
@@ -120,14 +125,18 @@ class RecoveryTest {
   }
 
   @Test
-  void refusesToStartWhenNoSnapshotIsWhole() throws IOException {
+  void failsWhenNoSnapshotIsValid() throws IOException {
     Files.writeString(layout.snapshot(0, SnapshotCompression.NONE), "this is not a snapshot");
     String problem = refusal();
-    assertTrue(problem.endsWith("none of 1 snapshots is whole"), problem);
+    assertTrue(
+        problem.endsWith(
+            "no valid snapshot among the 1 tried. Restore one from a backup or, in an ensemble,"
+                + " move version-2 away to resync from the leader"),
+        problem);
   }
 
   @Test
-  void refusesALogWithoutAnySnapshotUnlessToldToTrustIt() {
+  void rejectsLogWithoutSnapshotUnlessTrustEmptyIsSet() {
     LogFiles.write(layout, 1, 2);
     String problem = refusal();
     assertTrue(problem.contains("snapshot.trust.empty"), problem);
@@ -137,7 +146,7 @@ class RecoveryTest {
   }
 
   @Test
-  void cutsATornEndWhereverTheWriteStopped() throws IOException {
+  void truncatesTornTailAtEveryLength() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     Path file = layout.log(1);
@@ -160,7 +169,7 @@ class RecoveryTest {
   }
 
   @Test
-  void cutsATornEndInRoomMadeInAdvance() throws IOException {
+  void truncatesTornTailInPreallocatedSpace() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     Path file = layout.log(1);
@@ -173,7 +182,7 @@ class RecoveryTest {
   }
 
   @Test
-  void refusesEveryFlippedBitBeforeTheLastEntry() throws IOException {
+  void failsOnAnyFlippedBitBeforeLastEntry() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     Path file = layout.log(1);
@@ -194,7 +203,7 @@ class RecoveryTest {
   }
 
   @Test
-  void neverDropsTheLastEntryForAWrongChecksum() throws IOException {
+  void failsOnBadChecksumInLastEntry() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     Path file = layout.log(1);
@@ -207,7 +216,7 @@ class RecoveryTest {
   }
 
   @Test
-  void refusesZerosWithAWholeEntryBehindThem() throws IOException {
+  void failsOnZeroedEntryFollowedByValidEntry() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     Path file = layout.log(1);
@@ -216,11 +225,11 @@ class RecoveryTest {
     Arrays.fill(whole, positions.get(1).intValue(), positions.get(2).intValue(), (byte) 0);
     Files.write(file, whole);
     String problem = refusal();
-    assertTrue(problem.contains("a whole entry follows at position " + positions.get(2)), problem);
+    assertTrue(problem.contains("a valid entry follows at position " + positions.get(2)), problem);
   }
 
   @Test
-  void refusesLogsThatDoNotContinueOneAnother() throws IOException {
+  void failsOnZxidGapBetweenLogFiles() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     LogFiles.write(layout, 4, 5);
@@ -232,7 +241,7 @@ class RecoveryTest {
   }
 
   @Test
-  void acceptsATornEndThatTheNextFileContinues() throws IOException {
+  void acceptsTornTailWhenNextLogContinuesWithoutGap() throws IOException {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     byte[] whole = Files.readAllBytes(layout.log(1));
@@ -242,7 +251,7 @@ class RecoveryTest {
   }
 
   @Test
-  void acceptsThatANewEpochBeginsAnywhere() {
+  void acceptsZxidJumpAtEpochChange() {
     snapshot(0);
     LogFiles.write(layout, 1, 3);
     LogFiles.write(layout, 0x200000001L, 0x200000002L);
@@ -250,7 +259,7 @@ class RecoveryTest {
   }
 
   @Test
-  void deletesASnapshotThatWasNotFinished() throws IOException {
+  void deletesUnfinishedSnapshot() throws IOException {
     Path unfinished = StoreLayout.unfinished(layout.snapshot(9, SnapshotCompression.NONE));
     Files.writeString(unfinished, "x");
     assertNull(recover(new RecordingSink()).snapshot());
@@ -258,7 +267,7 @@ class RecoveryTest {
   }
 
   @Test
-  void refusesDirectoriesThatHaveBeenSwapped() throws IOException {
+  void rejectsSwappedDataDirAndDataLogDir() throws IOException {
     snapshot(0);
     Path other = directory.resolve("logs");
     String problem =
@@ -269,7 +278,7 @@ class RecoveryTest {
   }
 
   @Test
-  void truncatesToATransactionAndForgetsNewerSnapshots() {
+  void truncationRemovesLaterTransactionsAndSnapshots() {
     snapshot(0);
     snapshot(4);
     LogFiles.write(layout, 1, 3);
@@ -281,7 +290,7 @@ class RecoveryTest {
   }
 
   @Test
-  void purgesWhatNoRecoveryNeeds() {
+  void purgeKeepsOnlyRetainedSnapshotsAndTheirLogs() {
     for (long zxid : new long[] {0, 10, 20, 30, 40}) {
       snapshot(zxid);
     }

@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.zip.Adler32;
 
 /**
- * ZooKeeper snapshots. A corrupt one must fail with a {@link JuteException}, since only that makes
- * recovery fall back to an older snapshot. A tree that was loaded must survive the next snapshot.
+ * Fuzzes ZooKeeper snapshots. A corrupt one must fail with a {@link JuteException}, since only that
+ * makes recovery fall back to an older snapshot. A tree that was loaded must survive the next
+ * snapshot.
  *
  * <p>Input: a byte that selects the compression, and the file.
  */
@@ -75,7 +76,7 @@ class SnapshotFuzzTest implements FuzzTarget {
     return true;
   }
 
-  /** Repairs the seals at each distance from the end at which the format allows one. */
+  /** Recomputes the checksum at each position where the format allows one. */
   private static void repairChecksums(byte[] content) {
     int digest = SnapshotFormat.DIGEST_TAIL_BYTES;
     int zxid = SnapshotFormat.ZXID_TAIL_BYTES;

@@ -32,8 +32,8 @@ class SpareLogTest {
   }
 
   @Test
-  void theNextFileIsTheOneThatWasMadeInAdvance() throws IOException {
-    Files.write(spare, new byte[] {1, 2, 3}); // a crash has left it
+  void usesPreallocatedFileAsNextLog() throws IOException {
+    Files.write(spare, new byte[] {1, 2, 3}); // left over from a crash
     try (TxnLog log = log()) {
       log.append(LogFiles.create(1));
       log.roll();
@@ -49,9 +49,9 @@ class SpareLogTest {
     assertRecovers(3);
   }
 
-  /** A follower's history is read anew when its leader has cut it. */
+  /** A follower reruns recovery after a TRUNC from its leader. */
   @Test
-  void isThereStillAfterTheHistoryWasReadAnew() {
+  void preallocatedFileSurvivesRecoveryOfRunningServer() {
     try (TxnLog log = log()) {
       log.append(LogFiles.create(1));
       log.roll();
@@ -63,7 +63,7 @@ class SpareLogTest {
   }
 
   @Test
-  void aDeletedSpareFileCostsNothing() throws IOException {
+  void toleratesDeletedPreallocatedFile() throws IOException {
     try (TxnLog log = log()) {
       log.append(LogFiles.create(1));
       log.roll();
@@ -75,7 +75,7 @@ class SpareLogTest {
   }
 
   @Test
-  void nothingWaitsForIt() {
+  void appendDoesNotWaitForPreallocation() {
     try (TxnLog log = log()) {
       for (int zxid = 1; zxid <= 3; zxid++) {
         log.append(LogFiles.create(zxid));

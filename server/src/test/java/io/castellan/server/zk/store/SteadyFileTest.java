@@ -21,7 +21,7 @@ class SteadyFileTest {
   @TempDir Path directory;
 
   @Test
-  void takesItsTimeUntilSomebodyWaits() throws IOException {
+  void throttlesWritesUntilCallerIsWaiting() throws IOException {
     byte[] bytes = new byte[STEPS << 19];
     new Random(1).nextBytes(bytes);
     Path file = directory.resolve("file");
@@ -34,7 +34,7 @@ class SteadyFileTest {
       steady.force();
     }
     long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos);
-    assertEquals(STEPS, asked.get(), "asked after each step");
+    assertEquals(STEPS, asked.get(), "urgency is checked after each step");
     assertTrue(tookMs >= STEPS / 2 * 25L, "ms: " + tookMs);
     assertArrayEquals(bytes, Files.readAllBytes(file));
   }

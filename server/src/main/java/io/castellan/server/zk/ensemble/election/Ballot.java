@@ -3,9 +3,9 @@ package io.castellan.server.zk.ensemble.election;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 
 /**
- * A message to be sent. It takes the place of an older one to the same server that still waits; and
- * where there is no connection, it is a reason to make one.
+ * An election notification to send. It replaces any unsent notification to the same server, and
+ * triggers a connection attempt if there is no connection.
  *
- * @param to the server's number
+ * @param to the recipient's server ID
  */
 public record Ballot(long to, ElectionMessage message) {}

@@ -3,13 +3,13 @@ package io.castellan.server.zk.ensemble.election;
 import io.castellan.server.zk.ensemble.quorum.Electorate;
 
 /**
- * With what a server goes into an election.
+ * The state with which a server enters an election.
  *
- * @param electorate whose votes count
- * @param lastZxid the last transaction in its log, -1 when it has lost its data
- * @param currentEpoch the epoch whose history it has
- * @param observer whether it only wants to know the leader
- * @param config the text of its configuration, which its messages carry
+ * @param electorate decides which servers form a quorum
+ * @param lastZxid the last zxid in its log, or -1 if it has lost its data
+ * @param currentEpoch its currentEpoch
+ * @param observer whether it is an observer, which only needs to discover the leader
+ * @param config the config text that its notifications carry
  */
 public record Candidacy(
     Electorate electorate, long lastZxid, long currentEpoch, boolean observer, String config) {}

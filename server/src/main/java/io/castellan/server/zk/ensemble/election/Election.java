@@ -12,41 +12,41 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One server's part in all elections of its life, as a state machine. {@link #look}, which comes
- * before anything else, starts an election, a step with a result ends it, and so on. Owned by the
- * ensemble lane.
+ * One server's side of fast leader election, as a state machine that is reused for successive
+ * elections. {@link #look} starts an election and must be called first; a step with a result ends
+ * it. Owned by the ensemble lane.
  *
- * <p>Messages that are to be sent are values; the driver also calls {@link #onTimer} when {@link
- * #deadlineMs} has come. Configurations in messages are the driver's to compare: it begins anew,
- * with another {@link Candidacy}, when a newer one names other servers.
+ * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
+ * #deadlineMs}. The driver also compares the configs carried by notifications, and restarts the
+ * election with a new {@link Candidacy} when a newer config lists different servers.
  */
 public final class Election {
-  /** The deadline of an election that waits for nothing. */
+  /** The deadline value when no timer is pending. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
   private final long serverId;
   private final ElectionTimes times;
   private final HeardVotes thisRound = new HeardVotes();
 
-  /** Of servers that no longer look, whatever their round. */
+  /** Votes of servers that are FOLLOWING or LEADING, from any round. */
   private final HeardVotes settled = new HeardVotes();
 
   private final OutsiderAnswers outsiders = new OutsiderAnswers();
 
-  /** Servers that have no vote to give now, for they are not there. */
+  /** Voters that could not be reached in this election. */
   private final Set<Long> absent = new HashSet<>();
 
   /**
-   * Servers that are there and have no vote by what they know. Some may have one in a configuration
-   * that is proposed, and that they have not seen: they follow whoever leads, and their
-   * acknowledgements count then, so the election need not wait for a vote that never comes.
+   * Reachable servers that have no vote in their own config but do in a proposed config that they
+   * have not seen. They follow any leader and their ACKs then count, so the election does not wait
+   * for a vote that will never arrive.
    */
   private final Set<Long> voiceless = new HashSet<>();
 
-  /** The epochs whose history voters had when they last looked for a leader, as they said. */
+  /** The currentEpoch that each voter reported when it last voted for itself. */
   private final Map<Long, Long> historyEpochs = new HashMap<>();
 
-  /** When voters have last said that they look for a leader. */
+  /** When each voter last sent a LOOKING notification. */
   private final Map<Long, Long> lookedMs = new HashMap<>();
 
   private Candidacy candidacy;
@@ -54,7 +54,7 @@ public final class Election {
   private PeerState state = PeerState.LOOKING;
   private Vote vote = Vote.NOBODY;
 
-  /** Whether it is by the votes of this round that it has a leader, who is not established yet. */
+  /** Whether the leader was chosen by this round's votes and is not yet established. */
   private boolean dependsOnVotes;
 
   private long round;
@@ -63,9 +63,9 @@ public final class Election {
   private long finalizeAtMs = NO_DEADLINE;
 
   /**
-   * A server that has not looked yet.
+   * Creates the state machine without starting an election.
    *
-   * @param candidacy as for its first {@link #look}
+   * @param candidacy the same state as for the first {@link #look}
    */
   public Election(long serverId, Candidacy candidacy, ElectionTimes times) {
     this.serverId = serverId;
@@ -73,22 +73,21 @@ public final class Election {
     this.times = times;
   }
 
-  /** What this server says it is doing. */
   public PeerState state() {
     return state;
   }
 
-  /** Its vote: while it looks the best it has heard of, then the one that won. */
+  /** Returns the best vote seen so far while LOOKING, and the winning vote afterwards. */
   public Vote vote() {
     return vote;
   }
 
-  /** The round that it is in, or in which its election was decided. */
+  /** Returns the current round, or the round in which the election was decided. */
   public long round() {
     return round;
   }
 
-  /** When {@link #onTimer} is due, {@link #NO_DEADLINE} for never. */
+  /** Returns when {@link #onTimer} is due, or {@link #NO_DEADLINE}. */
   public long deadlineMs() {
     return Math.min(resendAtMs, finalizeAtMs);
   }
@@ -112,8 +111,8 @@ public final class Election {
   }
 
   /**
-   * The leader is established in an epoch: from now on the result that others are told carries it,
-   * so that late ones agree with the rest.
+   * Updates the vote with the established leader's epoch, so that late servers receive the same
+   * result from every member of the quorum.
    */
   public void onEpochEstablished(long epoch) {
     if (state != PeerState.LOOKING) {
@@ -123,15 +122,15 @@ public final class Election {
   }
 
   /**
-   * Whether this server was elected by some that have changed their minds before it could lead, as
-   * when one with a larger number starts in that moment. They follow another, and it would wait for
-   * them in vain for all of {@code initLimit}.
+   * Returns whether this server was elected but its voters changed their votes before it was
+   * established, for example because a server with a higher ID just started. They now follow
+   * another leader, so waiting for them would waste all of {@code initLimit}.
    */
   public boolean isAbandoned() {
     return state == PeerState.LEADING && dependsOnVotes && !hasQuorum();
   }
 
-  /** The ensemble has changed while this server has a leader: others are told so. */
+  /** Updates the quorum verifier and the config sent in notifications after a reconfig. */
   public void onReconfigured(Electorate electorate, String config) {
     candidacy =
         new Candidacy(
@@ -143,10 +142,10 @@ public final class Election {
   }
 
   /**
-   * Takes a leader without an election: the one before has named it, with a quorum behind it that
-   * has heard so.
+   * Accepts a leader without an election, because the previous leader designated it in a committed
+   * reconfig.
    *
-   * @param with what the next election would begin with
+   * @param with this server's current state
    */
   public ElectionStep appoint(Candidacy with, long leader) {
     candidacy = with;
@@ -155,14 +154,14 @@ public final class Election {
   }
 
   /**
-   * A server has said what it votes for.
+   * Handles a notification from another server.
    *
-   * @param from its number, which the connection has told
+   * @param from the sender's server ID, as identified by the connection
    */
   public ElectionStep onMessage(long from, ElectionMessage message, long nowMs) {
     absent.remove(from);
     if (!candidacy.electorate().isVoter(from)) {
-      // An observer, or a server that wants to join: it asks, and has no voice.
+      // An observer or a joining server gets a response, but its vote does not count.
       Ballot answer = ballot(from);
       return outsiders.isDue(answer, nowMs) ? step(List.of(answer), null) : ElectionStep.NONE;
     }
@@ -189,9 +188,9 @@ public final class Election {
   }
 
   /**
-   * Whether a server has not heard our vote yet, or it would have made it its own. One that asks as
-   * often as we do must not keep us from telling it: each message would put off ours until the
-   * next.
+   * Returns whether the sender has not yet received this server's vote, which it would otherwise
+   * have adopted. Its notifications must not postpone the resend timer, or a sender that resends
+   * equally often would never receive the better vote.
    */
   private boolean isBehind(ElectionMessage message) {
     return message.state() == PeerState.LOOKING
@@ -200,12 +199,12 @@ public final class Election {
   }
 
   /**
-   * A server was called, and is not there: no better vote will come from it. When that is true of
-   * all that do not agree yet, nobody is waited for.
+   * Records that a voter is unreachable and so will not send a better vote. If all voters that do
+   * not agree yet are unreachable, the finalize wait is skipped.
    */
   public ElectionStep onAbsent(long serverId, long nowMs) {
     if (!candidacy.electorate().isVoter(serverId)) {
-      return ElectionStep.NONE; // one who has asked, and is gone
+      return ElectionStep.NONE; // a non-voter that has disconnected
     }
     absent.add(serverId);
     if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
@@ -215,7 +214,7 @@ public final class Election {
     return step(List.of(), null);
   }
 
-  /** The deadline has come, or is past. */
+  /** Finalizes the election or resends the vote, whichever is due. */
   public ElectionStep onTimer(long nowMs) {
     if (nowMs >= finalizeAtMs) {
       ElectionResult result = settle(vote);
@@ -231,24 +230,23 @@ public final class Election {
   }
 
   /**
-   * The epoch whose history a voter had when it last looked for a leader, by its own vote; -1 when
-   * it has not voted for itself.
+   * Returns the currentEpoch that a voter reported when it last voted for itself, or -1 if it never
+   * has.
    */
   public long historyEpoch(long serverId) {
     return historyEpochs.getOrDefault(serverId, -1L);
   }
 
-  /** Whether a voter has said since that it looks for a leader. */
+  /** Returns whether the voter sent a LOOKING notification at or after {@code sinceMs}. */
   public boolean hasLooked(long serverId, long sinceMs) {
     return lookedMs.getOrDefault(serverId, Long.MIN_VALUE) >= sinceMs;
   }
 
-  /** The vote in a message. */
   static Vote voteOf(ElectionMessage message) {
     return new Vote(message.leader(), message.zxid(), message.peerEpoch());
   }
 
-  /** Somebody still looks, or again. */
+  /** Sends the election result to a server that is still LOOKING, or LOOKING again. */
   private ElectionStep onLate(long from, ElectionMessage message) {
     if (message.round() == round) {
       thisRound.put(from, message);
@@ -258,7 +256,7 @@ public final class Election {
 
   private ElectionStep onLooking(long from, ElectionMessage message, long nowMs) {
     if (message.round() < round) {
-      // It has missed the beginning of this round; its vote does not count until it has caught up.
+      // The sender is in an earlier round, so its vote does not count until it catches up.
       return step(List.of(ballot(from)), null);
     }
     if (own.zxid() == -1 || message.zxid() == -1) {
@@ -286,7 +284,10 @@ public final class Election {
     return step(List.of(), null);
   }
 
-  /** Somebody has a leader already. To believe it takes a quorum that follows, and the leader. */
+  /**
+   * Handles a vote from a FOLLOWING or LEADING server. The leader is accepted once a quorum follows
+   * it and it confirms that it is LEADING.
+   */
   private @Nullable ElectionResult onSettled(long from, ElectionMessage message) {
     if (message.round() == round) {
       thisRound.put(from, message);
@@ -310,7 +311,7 @@ public final class Election {
     return leads && candidacy.electorate().isCurrentQuorum(votes.agreeing(message));
   }
 
-  /** Sends a vote to all voters, as this server's own from now on. */
+  /** Adopts a vote and sends it to all voters. */
   private List<Ballot> propose(Vote proposed) {
     vote = proposed;
     finalizeAtMs = NO_DEADLINE;
@@ -320,7 +321,9 @@ public final class Election {
     return toAll();
   }
 
-  /** Starts to wait for a better vote when a quorum agrees, unless it waits already. */
+  /**
+   * Starts the wait for a better vote when a quorum agrees, and cancels it when the quorum is lost.
+   */
   private void judge(long nowMs) {
     if (!hasQuorum()) {
       finalizeAtMs = NO_DEADLINE;
@@ -335,7 +338,9 @@ public final class Election {
     return candidacy.electorate().isQuorum(agreeing);
   }
 
-  /** Stock waits always; who has heard of everybody has nothing to wait for. */
+  /**
+   * Skips the finalize wait if every voter agrees or is unreachable. Apache ZooKeeper always waits.
+   */
   private long whenToFinalize(long nowMs) {
     Set<Long> heardOf = new HashSet<>(thisRound.agreeing(vote, round));
     heardOf.addAll(absent);
@@ -351,13 +356,13 @@ public final class Election {
     if (winner.leader() == serverId) {
       state = PeerState.LEADING;
     } else {
-      // A server that is not in the configuration yet follows without a vote.
+      // A server that is not yet in the config becomes a non-voting follower.
       state = candidacy.observer() ? PeerState.OBSERVING : PeerState.FOLLOWING;
     }
     return new ElectionResult(state, vote, round);
   }
 
-  /** A server of weight 0 votes, and is never voted for. */
+  /** Compares two votes. A server of weight 0 votes but is never voted for. */
   private boolean beats(Vote challenger, Vote current) {
     return candidacy.electorate().weight(challenger.leader()) != 0 && challenger.beats(current);
   }

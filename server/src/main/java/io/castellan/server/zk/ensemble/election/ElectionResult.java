@@ -3,10 +3,10 @@ package io.castellan.server.zk.ensemble.election;
 import io.castellan.zk.protocol.quorum.PeerState;
 
 /**
- * How an election has ended for this server.
+ * The outcome of an election for this server.
  *
- * @param state what it is now: leading, following or observing
- * @param vote whom it follows, itself if it leads
- * @param round the round in which that was decided
+ * @param state LEADING, FOLLOWING or OBSERVING
+ * @param vote the winning vote, which names the leader
+ * @param round the round in which the election was decided
  */
 public record ElectionResult(PeerState state, Vote vote, long round) {}

@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must happen next.
+ * The output of one election event.
  *
- * @param ballots to be sent
- * @param result the end of the election, null while it goes on
+ * @param ballots the notifications to send
+ * @param result the outcome, or null while the election continues
  */
 public record ElectionStep(List<Ballot> ballots, @Nullable ElectionResult result) {
-  /** Nothing. */
+  /** A step with nothing to send and no result. */
   public static final ElectionStep NONE = new ElectionStep(List.of(), null);
 }

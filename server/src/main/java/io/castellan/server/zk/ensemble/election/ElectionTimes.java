@@ -1,13 +1,14 @@
 package io.castellan.server.zk.ensemble.election;
 
 /**
- * How long an election waits.
+ * The timeouts of leader election.
  *
- * @param finalizeMs for a better vote, once a quorum agrees
- * @param firstResendMs for any message, before it sends its vote again; doubled each time
- * @param lastResendMs at most for any message
+ * @param finalizeMs how long to wait for a better vote once a quorum agrees
+ * @param firstResendMs the initial wait for a notification before the vote is resent; doubled after
+ *     each resend
+ * @param lastResendMs the upper bound of the resend interval
  */
 public record ElectionTimes(long finalizeMs, long firstResendMs, long lastResendMs) {
-  /** Those of a stock server. */
+  /** Apache ZooKeeper's defaults. */
   public static final ElectionTimes STOCK = new ElectionTimes(200, 200, 60_000);
 }

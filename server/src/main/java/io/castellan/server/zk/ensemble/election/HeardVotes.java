@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The last vote of each server that has sent one. */
+/** The latest vote received from each server. */
 final class HeardVotes {
   private final Map<Long, Heard> byServer = new HashMap<>();
 
@@ -17,7 +17,7 @@ final class HeardVotes {
     byServer.put(serverId, heard(message));
   }
 
-  /** A vote of this server's own. */
+  /** Records this server's own vote. */
   void put(long serverId, Vote vote, long round) {
     byServer.put(serverId, new Heard(vote, round, PeerState.LOOKING, ElectionMessage.VERSION));
   }
@@ -26,12 +26,15 @@ final class HeardVotes {
     byServer.clear();
   }
 
-  /** Who votes like a server that looks: for the same leader, for the same reasons, this round. */
+  /** Returns the servers whose leader, zxid, epoch and round all match a LOOKING server's vote. */
   Set<Long> agreeing(Vote vote, long round) {
     return agreeing(new Heard(vote, round, PeerState.LOOKING, ElectionMessage.VERSION));
   }
 
-  /** Who votes like the sender of a message, by the rules for its state. */
+  /**
+   * Returns the servers that agree with a notification, using the comparison for the sender's
+   * state.
+   */
   Set<Long> agreeing(ElectionMessage message) {
     return agreeing(heard(message));
   }
@@ -59,7 +62,7 @@ final class HeardVotes {
     if (a.vote.leader() != b.vote.leader()) {
       return false;
     }
-    // ZOOKEEPER-1805: a server of 3.4 tells the epoch of before its leader was established.
+    // ZOOKEEPER-1805: a 3.4 server reports the epoch from before its leader was established.
     boolean oneOf34 = (a.version > 0) != (b.version > 0);
     return oneOf34 || a.vote.peerEpoch() == b.vote.peerEpoch();
   }

@@ -5,26 +5,25 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What servers without a vote have been answered. Each message of theirs is answered, but not with
- * the same words again and again.
+ * Suppresses rapid identical responses to election notifications from non-voters.
  *
- * <p>Why: A is in round 5 and knows B as a voter; B is in round 3 and does not know A, as while a
- * third server is being added to the files of the others. A asks B; B answers; A sees that B is
- * behind and tells it; B, to whom A has no voice, does not catch up, and answers: without an end,
- * as fast as the network is.
+ * <p>This breaks a message loop that can occur while a server is being added to the config files. A
+ * is in round 5 and regards B as a voter; B is in round 3 and does not know A. A notifies B, and B
+ * responds. A sees that B is behind and notifies it again. B does not adopt a non-voter's round and
+ * responds again, endlessly and at network speed.
  */
 final class OutsiderAnswers {
-  /** Less than any server waits before it asks again. */
+  /** Shorter than any server's resend interval. */
   private static final long REPEAT_AFTER_MS = 50;
 
-  /** Numbers of strangers must not fill the memory. */
+  /** Bounds the memory that unknown server IDs can consume. */
   private static final int MOST_KEPT = 256;
 
   private final Map<Long, Answer> answers = new HashMap<>();
 
   private record Answer(ElectionMessage message, long atMs) {}
 
-  /** Whether an answer is to be sent now; it is then taken as sent. */
+  /** Returns whether the response may be sent now, and if so records it as sent. */
   boolean isDue(Ballot ballot, long nowMs) {
     Answer last = answers.get(ballot.to());
     if (last != null

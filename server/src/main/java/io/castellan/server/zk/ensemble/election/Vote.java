@@ -1,17 +1,17 @@
 package io.castellan.server.zk.ensemble.election;
 
 /**
- * Who should lead, and why.
+ * A vote in leader election.
  *
- * @param leader the server
- * @param zxid the last transaction in its log
- * @param peerEpoch the epoch whose history it has
+ * @param leader the proposed leader's server ID
+ * @param zxid the last zxid in the proposed leader's log
+ * @param peerEpoch the proposed leader's currentEpoch
  */
 public record Vote(long leader, long zxid, long peerEpoch) {
-  /** What a server without a vote of its own begins with: every vote beats it. */
+  /** The initial vote of a server that cannot vote for itself. Every other vote beats it. */
   public static final Vote NOBODY = new Vote(Long.MIN_VALUE, Long.MIN_VALUE, Long.MIN_VALUE);
 
-  /** Whether this vote is the better one: by epoch, then by zxid, then by the server's number. */
+  /** Returns whether this vote wins, comparing the epoch, then the zxid, then the server ID. */
   public boolean beats(Vote other) {
     if (peerEpoch != other.peerEpoch) {
       return peerEpoch > other.peerEpoch;

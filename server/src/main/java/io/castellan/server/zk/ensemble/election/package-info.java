@@ -1,23 +1,23 @@
 /**
- * Who shall lead: the election that every release since 3.4 holds ("fast leader election").
+ * Fast leader election, as used by every Apache ZooKeeper release since 3.4.
  *
- * <p>Core: messages and the time come in, messages and a result come out. Each server sends its
- * vote to all voters, takes over any vote that beats its own, and is done when a quorum votes as it
- * does and nothing better has come for a while. A server that is not looking answers those who are
- * with its result, so that a late one joins the leader there is.
+ * <p>This is a pure state machine: messages and the time go in, and messages and a result come out.
+ * Each server sends its vote to all voters and adopts any vote that beats its own. It finishes when
+ * a quorum agrees and no better vote has arrived for a while. A server that is not LOOKING responds
+ * to LOOKING servers with its result, so that a late server joins the existing leader.
  *
- * <p><b>What it promises, and what not.</b> Whoever is elected has a log at least as new as those
- * of the quorum that voted for it, for nobody votes for less than it has itself. Two servers may
- * well be elected at once, when messages are slow: that only one of them can lead is Zab's
- * discovery phase's business, not this one's.
+ * <p><b>Guarantees.</b> The elected server's log is at least as recent as those of the quorum that
+ * voted for it, because no server votes for a log older than its own. Two servers can be elected at
+ * once when messages are slow; Zab's discovery phase ensures that only one of them leads.
  *
- * <p>What looks wrong and is right: votes of one round are kept although their senders may have
- * changed their minds, for a sender says so itself; a server whose log is at zxid -1, which has
- * lost its data, neither counts votes nor is counted; and a vote is compared by less when its
- * sender no longer looks, because the zxid of a leader that serves moves on.
+ * <p>Surprising decisions: votes of the current round are kept although their senders may have
+ * changed them, because a sender announces each change. A server at zxid -1 has lost its data, so
+ * it neither counts votes nor is counted. Votes of servers that are no longer LOOKING are compared
+ * without the zxid, because a serving leader's zxid advances.
  *
- * <p>Rejected: rounds on stable storage. A server that restarts begins at round 1 and takes over
- * the others' round with the first message; stock does the same and the servers mix.
+ * <p>Rejected alternative: persisting the round. A restarted server begins at round 1 and adopts
+ * the others' round from the first message, as Apache ZooKeeper does, which keeps mixed ensembles
+ * compatible.
  */
 @NullMarked
 package io.castellan.server.zk.ensemble.election;

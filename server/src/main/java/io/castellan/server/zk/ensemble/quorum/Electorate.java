@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Whose votes count now: the voters of the current configuration and, while a newer one is known
- * but not yet active, those of both. Immutable.
+ * Checks for a quorum of the active config and, while a reconfig is pending, of the proposed config
+ * as well. Immutable.
  */
 public final class Electorate {
   private final List<QuorumRule> rules;
@@ -15,42 +15,43 @@ public final class Electorate {
 
   private Electorate(List<QuorumRule> rules) {
     this.rules = rules;
-    Set<Long> all = new TreeSet<>(); // in order, so that a simulation is the same each time
+    Set<Long> all = new TreeSet<>(); // sorted, to keep simulations deterministic
     rules.forEach(rule -> all.addAll(rule.voters()));
     this.voters = Collections.unmodifiableSet(all);
   }
 
-  /** The electorate of one configuration. */
+  /** Returns a verifier for a single config. */
   public static Electorate of(QuorumRule current) {
     return new Electorate(List.of(current));
   }
 
-  /** The electorate between two configurations. */
+  /** Returns a verifier that requires a quorum of both configs. */
   public static Electorate between(QuorumRule current, QuorumRule next) {
     return new Electorate(List.of(current, next));
   }
 
-  /** The servers that vote in either configuration. */
+  /** Returns the servers that vote in either config. */
   public Set<Long> voters() {
     return voters;
   }
 
-  /** Whether a server votes in either configuration. */
+  /** Returns whether the server votes in either config. */
   public boolean isVoter(long serverId) {
     return voters.contains(serverId);
   }
 
   /**
-   * Whether a server may lead: one that votes in the next configuration only has a voice, and no
-   * vote for itself, or the others could never agree on it.
+   * Returns whether the server may be elected. A server that votes only in the proposed config
+   * cannot vote for itself, because the other servers could never agree on it.
    */
   public boolean mayLead(long serverId) {
     return rules.get(0).voters().contains(serverId);
   }
 
   /**
-   * How much a server weighs that may lead, else 0. One that weighs nothing now and something in
-   * the next configuration may have more than all others of what that one has committed.
+   * Returns the server's highest weight in either config, or 0 if it may not be elected. A server
+   * that gains weight only in the proposed config may have the most recent log of the transactions
+   * committed under that config.
    */
   public long weight(long serverId) {
     return mayLead(serverId)
@@ -59,16 +60,16 @@ public final class Electorate {
   }
 
   /**
-   * Whether these servers are a quorum of the current configuration. That is enough to believe that
-   * a leader is established: had the next one come to be, a quorum of the current one would know it
-   * too, and would have elected nobody without it. A server that alone has seen a change proposed
-   * would otherwise wait for the others to vote by it, for ever.
+   * Returns whether the servers are a quorum of the active config. This suffices to join an
+   * established leader: had the proposed config been committed, a quorum of the active config would
+   * know it and would have elected no leader without it. Otherwise the only server that saw a
+   * proposed config would wait forever for the others to vote under it.
    */
   public boolean isCurrentQuorum(Set<Long> serverIds) {
     return rules.get(0).isQuorum(serverIds);
   }
 
-  /** Whether these servers are a quorum of each configuration. */
+  /** Returns whether the servers are a quorum of every config. */
   public boolean isQuorum(Set<Long> serverIds) {
     for (QuorumRule rule : rules) {
       if (!rule.isQuorum(serverIds)) {

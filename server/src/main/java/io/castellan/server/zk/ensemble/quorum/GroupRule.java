@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Voters with weights, in groups ({@code group.N=1:2:3}, {@code weight.1=2}): more than half of the
- * weight in each of more than half of the groups. A voter of weight 0 never counts, and a group of
- * such voters is no group. Where nobody weighs anything, nobody decides.
+ * Hierarchical quorums ({@code group.N=1:2:3}, {@code weight.1=2}): a quorum holds more than half
+ * of the weight in more than half of the groups. Voters and groups of weight 0 are ignored. If all
+ * weights are 0, no set is a quorum.
  */
 public final class GroupRule implements QuorumRule {
   private static final long DEFAULT_WEIGHT = 1;
@@ -17,10 +17,10 @@ public final class GroupRule implements QuorumRule {
   private final Map<Long, Long> weightOfGroup;
 
   /**
-   * A rule for these groups.
+   * Creates a verifier.
    *
-   * @param groupOfVoter the group's number for each voter
-   * @param weights what {@code weight.N} says, 0 or more; voters that are not in it weigh 1
+   * @param groupOfVoter the group ID of each voter
+   * @param weights the non-negative {@code weight.N} values; voters without one have weight 1
    */
   public GroupRule(Map<Long, Long> groupOfVoter, Map<Long, Long> weights) {
     this.groupOfVoter = Map.copyOf(groupOfVoter);

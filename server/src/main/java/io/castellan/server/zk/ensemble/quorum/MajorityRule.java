@@ -2,9 +2,12 @@ package io.castellan.server.zk.ensemble.quorum;
 
 import java.util.Set;
 
-/** More than half of the voters; where there are none, nobody decides. */
+/**
+ * Majority quorums: a quorum is more than half of the voters. If there are no voters, no set is a
+ * quorum.
+ */
 public record MajorityRule(Set<Long> voters) implements QuorumRule {
-  /** A rule for these voters, which are copied. */
+  /** Copies the voter set. */
   public MajorityRule {
     voters = Set.copyOf(voters);
   }

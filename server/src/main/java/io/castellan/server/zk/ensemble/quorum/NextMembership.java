@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration that a reconfig asks for: a whole one, or the last one with servers taken out
- * and put in.
+ * The config that results from a reconfig request, which either lists all members or adds and
+ * removes servers incrementally.
  *
- * @param error why there is none, or {@link KeeperError#OK}
- * @param membership null when there is none
+ * @param error the reason for rejection, or {@link KeeperError#OK}
+ * @param membership the new config, or null if the request is rejected
  */
 public record NextMembership(KeeperError error, @Nullable Membership membership) {
   private static final int FEWEST_VOTERS = 2;
@@ -29,11 +29,12 @@ public record NextMembership(KeeperError error, @Nullable Membership membership)
   }
 
   /**
-   * Works it out.
+   * Validates a reconfig request and computes the new config.
    *
-   * @param last the configuration that it changes
-   * @param version that of the new one
-   * @param standaloneEnabled whether a single voter would be no ensemble
+   * @param last the config to change
+   * @param version the version of the new config
+   * @param standaloneEnabled whether a single voter means standalone mode, so that at least two are
+   *     required
    * @param severalAddresses whether a server may have more than one address
    */
   public static NextMembership of(
@@ -50,12 +51,14 @@ public record NextMembership(KeeperError error, @Nullable Membership membership)
       } else if (last.groups().isEmpty()) {
         next = changed(last, request).at(version);
       } else {
-        return refused(KeeperError.BAD_ARGUMENTS); // which group would a new server be in?
+        // an incremental reconfig cannot assign groups
+        return refused(KeeperError.BAD_ARGUMENTS);
       }
     } catch (ConfigException e) {
       return refused(KeeperError.BAD_ARGUMENTS);
     } catch (NumberFormatException e) {
-      return refused(KeeperError.MARSHALLING_ERROR); // what stock makes of it
+      // the error that Apache ZooKeeper returns
+      return refused(KeeperError.MARSHALLING_ERROR);
     }
     if (!severalAddresses && next.servers().stream().anyMatch(s -> s.addresses().size() > 1)) {
       return refused(KeeperError.BAD_ARGUMENTS);
@@ -67,16 +70,20 @@ public record NextMembership(KeeperError error, @Nullable Membership membership)
     return new NextMembership(KeeperError.OK, next);
   }
 
-  /** Stock takes offence at some of it later than at the rest, and has another error for that. */
+  /**
+   * Parses a complete member list. Apache ZooKeeper detects some errors at a later stage and
+   * reports them as MARSHALLING_ERROR, which a NumberFormatException maps to here.
+   */
   private static Membership whole(String text, boolean standaloneEnabled) {
     if (WITHOUT_NUMBER.matcher(text).find()) {
-      throw new NumberFormatException("server lines: " + text + " (expected: server.N)");
+      throw new NumberFormatException("Invalid server key in " + text + " (expected: server.N)");
     }
     Membership membership = Membership.parse(text);
     int voters = membership.voters().size();
     boolean observers = voters < membership.servers().size();
     if (standaloneEnabled ? voters < FEWEST_VOTERS && observers : voters == 0) {
-      throw new NumberFormatException("voters: " + voters + " (expected: more)");
+      throw new NumberFormatException(
+          "Too few voters: " + voters + " (expected: at least 1, or 2 with standaloneEnabled)");
     }
     return membership;
   }
@@ -96,14 +103,14 @@ public record NextMembership(KeeperError error, @Nullable Membership membership)
       long id = Long.parseLong(name.substring(name.lastIndexOf('.') + 1));
       ServerLine server = ServerLine.parse("server." + id, parts.get(1));
       if (server.client() == null) {
-        throw new ConfigException(joining + ": no port for clients");
+        throw new ConfigException(joining + ": missing client port");
       }
       servers.put(id, server);
     }
     return new Membership(0, List.copyOf(servers.values()), Map.of(), Map.of());
   }
 
-  /** The parts that are not blank. */
+  /** Splits the text and returns the trimmed, non-blank parts. */
   private static List<String> split(@Nullable String text, String separator) {
     List<String> parts = new ArrayList<>();
     if (text != null) {

@@ -6,11 +6,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What makes a set of voters a quorum of one configuration: any two quorums have a voter in common.
+ * Decides whether a set of voters is a quorum of one config. Any two quorums share a voter.
  * Immutable.
  */
 public sealed interface QuorumRule permits MajorityRule, GroupRule {
-  /** The rule of a configuration: its groups decide when it has some, else a majority. */
+  /**
+   * Returns a hierarchical verifier if the config defines groups, otherwise a majority verifier.
+   */
   static QuorumRule of(Membership membership) {
     Set<Long> voters = membership.voters();
     if (membership.groups().isEmpty()) {
@@ -21,16 +23,11 @@ public sealed interface QuorumRule permits MajorityRule, GroupRule {
     return new GroupRule(groups, membership.weights());
   }
 
-  /** The servers that vote. */
   Set<Long> voters();
 
-  /** How much a server's voice weighs; 0 for one that does not vote. */
+  /** Returns the server's voting weight, or 0 for a non-voter. */
   long weight(long serverId);
 
-  /**
-   * Whether these servers decide.
-   *
-   * @param serverIds any servers; those that do not vote are passed over
-   */
+  /** Returns whether the servers form a quorum. Non-voters in the set are ignored. */
   boolean isQuorum(Set<Long> serverIds);
 }

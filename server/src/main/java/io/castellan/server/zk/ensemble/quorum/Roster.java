@@ -3,11 +3,11 @@ package io.castellan.server.zk.ensemble.quorum;
 import io.castellan.server.config.Membership;
 
 /**
- * The ensemble's configuration as one server knows it: the one in force, and the next one from when
- * it is proposed until it is in force too (ZOOKEEPER-107). Between the two every decision needs a
- * quorum of both. Owned by the ensemble lane.
+ * One server's view of the ensemble config: the active config and, between proposal and activation,
+ * the next one (ZOOKEEPER-107). While both exist, every decision needs a quorum of both. Owned by
+ * the ensemble lane.
  *
- * <p>What is known here is on the disk before anybody is told that it is: see {@link
+ * <p>Each change is persisted before it is acknowledged; see {@link
  * io.castellan.server.zk.ensemble.Step.KeepProposal} and {@link
  * io.castellan.server.zk.ensemble.Step.Activate}.
  */
@@ -18,13 +18,13 @@ public final class Roster {
   private Electorate electorate;
 
   /**
-   * What a server knows when it starts.
+   * Creates the state at startup.
    *
-   * @param active the configuration in force
-   * @param lastSeen a later one that was proposed, or the same; one that is older than what is in
-   *     force was left on the disk by a crash, and counts no more
-   * @param changeable whether it may change ({@code reconfigEnabled}); if not, each server goes by
-   *     its own file whatever others say
+   * @param active the active config
+   * @param lastSeen the last proposed config; one older than the active config is a leftover from a
+   *     crash and is ignored
+   * @param changeable the value of {@code reconfigEnabled}; if false, the server uses its own file
+   *     and ignores configs from peers
    */
   public Roster(Membership active, Membership lastSeen, boolean changeable) {
     this.changeable = changeable;
@@ -33,35 +33,32 @@ public final class Roster {
     this.electorate = electorateNow();
   }
 
-  /** Whether servers may join and leave while the ensemble runs. */
   public boolean isChangeable() {
     return changeable;
   }
 
-  /** The configuration in force. */
   public Membership active() {
     return active;
   }
 
-  /** The last configuration that was proposed. */
+  /** Returns the last proposed config, which is the active one if no reconfig is pending. */
   public Membership lastSeen() {
     return lastSeen;
   }
 
-  /** Whether a configuration is proposed and not yet in force. */
+  /** Returns whether a config has been proposed but not yet activated. */
   public boolean isChanging() {
     return lastSeen.version() > active.version();
   }
 
-  /** Whose votes count. */
   public Electorate electorate() {
     return electorate;
   }
 
   /**
-   * A configuration is proposed.
+   * Records a proposed config if it is newer than the last one seen.
    *
-   * @return whether it is news
+   * @return whether the state changed
    */
   public boolean propose(Membership next) {
     if (!changeable || next.version() <= lastSeen.version()) {
@@ -73,9 +70,9 @@ public final class Roster {
   }
 
   /**
-   * A leader's last configuration takes the place of what was proposed by another.
+   * Replaces a config proposed by an earlier leader with the new leader's last config.
    *
-   * @return whether anything has changed
+   * @return whether the state changed
    */
   public boolean proposeInstead(Membership next) {
     if (!changeable || next.version() == lastSeen.version() || next.version() < active.version()) {
@@ -87,9 +84,9 @@ public final class Roster {
   }
 
   /**
-   * A configuration is in force.
+   * Activates a config if it is newer than the active one.
    *
-   * @return whether it is news
+   * @return whether the state changed
    */
   public boolean activate(Membership next) {
     if (!changeable || next.version() <= active.version()) {

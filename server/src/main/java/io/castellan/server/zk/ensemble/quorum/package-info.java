@@ -1,10 +1,10 @@
 /**
- * Which servers together may decide for an ensemble.
+ * Quorum verifiers, which decide whether a set of servers is a quorum.
  *
- * <p>Core. A rule belongs to one configuration; while one configuration follows another, a decision
- * needs a quorum of both, which is what {@link io.castellan.server.zk.ensemble.quorum.Electorate}
- * is for. What looks wrong and is right: servers that a rule does not know are passed over, not
- * refused, because observers and servers of an older configuration are heard too.
+ * <p>This package has no I/O or threads. A verifier belongs to one config. During a reconfig a
+ * decision needs a quorum of both configs, which {@link
+ * io.castellan.server.zk.ensemble.quorum.Electorate} checks. Verifiers ignore unknown server IDs
+ * instead of rejecting them, because observers and servers from an older config send messages too.
  */
 @NullMarked
 package io.castellan.server.zk.ensemble.quorum;

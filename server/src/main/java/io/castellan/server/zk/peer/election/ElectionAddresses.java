@@ -9,11 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the servers of an ensemble vote, unresolved: a name is looked up anew at each attempt.
- * Changed by the ensemble lane, read by event loops too.
+ * The election addresses of the ensemble's servers. They are kept unresolved, so that each
+ * connection attempt repeats the DNS lookup. Modified by the ensemble lane and also read by event
+ * loops.
  */
 public final class ElectionAddresses {
-  /** Numbers of strangers must not fill the memory. */
+  /** Bounds the memory that unknown server IDs can consume. */
   private static final int MOST_STRANGERS = 64;
 
   private final long serverId;
@@ -22,18 +23,21 @@ public final class ElectionAddresses {
   private final boolean open;
   private final Map<Long, InetSocketAddress> strangers = new HashMap<>();
 
-  /** How often a server was not found where it was looked for. */
+  /** Failed connection attempts per server, used to rotate through its addresses. */
   private final Map<Long, Integer> misses = new HashMap<>();
 
   private volatile Map<Long, List<InetSocketAddress>> members = Map.of();
   private volatile List<InetSocketAddress> own;
 
   /**
-   * @param own this server's line
-   * @param connectTimeoutMs how long an attempt may take ({@code zookeeper.cnxTimeout})
-   * @param addressTimeoutMs how long one of several addresses may take; 0 when there is one only
-   * @param open whether servers that are not in the configuration may ask who leads, since they may
-   *     be about to join
+   * Creates the address table.
+   *
+   * @param own this server's {@code server.N} line
+   * @param connectTimeoutMs the connect timeout ({@code zookeeper.cnxTimeout})
+   * @param addressTimeoutMs the connect timeout for each of several addresses; 0 if multi-address
+   *     is disabled
+   * @param open whether servers outside the config may connect to discover the leader before they
+   *     join
    */
   public ElectionAddresses(
       ServerLine own, int connectTimeoutMs, int addressTimeoutMs, boolean open) {
@@ -45,7 +49,8 @@ public final class ElectionAddresses {
   }
 
   /**
-   * The configurations that count have changed; of a server in both the first one's line counts.
+   * Updates the addresses from the active and the proposed config. The active config takes
+   * precedence.
    */
   public void know(Membership active, Membership next) {
     Map<Long, List<InetSocketAddress>> known = new HashMap<>();
@@ -68,19 +73,19 @@ public final class ElectionAddresses {
     return serverId;
   }
 
-  /** Whether servers may have several addresses, which they tell then (ZOOKEEPER-3188). */
+  /** Returns whether servers may have and advertise several addresses (ZOOKEEPER-3188). */
   boolean several() {
     return addressTimeoutMs > 0;
   }
 
-  /** How long it may take to reach a server's port. */
+  /** Returns the connect timeout for a server. */
   int timeoutMs(long id) {
     return members.getOrDefault(id, List.of()).size() > 1
         ? Math.min(addressTimeoutMs, connectTimeoutMs)
         : connectTimeoutMs;
   }
 
-  /** Whether a server may vote, or ask. */
+  /** Returns whether a server may connect to the election port. */
   boolean admits(long id) {
     return open || members.containsKey(id);
   }
@@ -89,7 +94,9 @@ public final class ElectionAddresses {
     return members.containsKey(id);
   }
 
-  /** A server has said where it votes. On the lane. */
+  /**
+   * Remembers the address that a server outside the config advertised. Called on the ensemble lane.
+   */
   void onHello(long id, InetSocketAddress address) {
     if (open && !members.containsKey(id)) {
       if (strangers.size() >= MOST_STRANGERS) {
@@ -100,16 +107,16 @@ public final class ElectionAddresses {
   }
 
   /**
-   * A server was not found where it was looked for: its next address is tried. On the lane.
+   * Advances to a server's next address after a failed attempt. Called on the ensemble lane.
    *
-   * @return whether it was looked for at all of its addresses by now
+   * @return whether all of its addresses have now been tried
    */
   boolean onUnreachable(long id) {
     List<InetSocketAddress> member = members.get(id);
     return member == null || misses.merge(id, 1, Integer::sum) % member.size() == 0;
   }
 
-  /** Where to look for a server next; null when nobody has said. On the lane. */
+  /** Returns the address to try next, or null if none is known. Called on the ensemble lane. */
   @Nullable InetSocketAddress find(long id) {
     List<InetSocketAddress> member = members.get(id);
     return member == null
@@ -117,7 +124,7 @@ public final class ElectionAddresses {
         : member.get(Math.floorMod(misses.getOrDefault(id, 0), member.size()));
   }
 
-  /** This server's own, also when it is not in the configuration any more. */
+  /** Returns this server's election addresses, even after it was removed from the config. */
   List<InetSocketAddress> own() {
     return own;
   }

@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection between election ports, from bytes to messages. Owned by its event loop.
+ * Decodes and encodes notifications on one election connection. Owned by its event loop.
  *
- * <p>Who has accepted it hears first who the other is; until then nothing longer than a hello is
- * taken, and not for long.
+ * <p>An accepted connection must first identify itself with a hello, which is limited in both size
+ * and time.
  */
 final class ElectionChannel extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(ElectionChannel.class);
@@ -32,25 +32,25 @@ final class ElectionChannel extends ByteToMessageDecoder {
   private boolean refused;
   private boolean heard;
 
-  /** What is to be said once the other side has read what was said before. */
+  /** The latest notification, held until the channel is writable again. */
   private @Nullable ElectionMessage unsaid;
 
-  /** Hears of it, on the event loop. */
+  /** Receives the connection's events on its event loop. */
   interface Owner {
     /**
-     * An accepted connection has said who it is.
+     * Called when an accepted connection has identified itself.
      *
-     * @return why it is not wanted, or null
+     * @return the reason to reject it, or null
      */
     @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello);
 
-    /** A vote. */
+    /** Called for each notification. */
     void onMessage(long from, ElectionMessage message);
 
-    /** Runs a task once the votes so far have been looked at. */
+    /** Runs a task once all notifications received so far are processed. */
     void afterMessages(Runnable then);
 
-    /** The connection is gone. */
+    /** Called when the connection has closed. */
     void onClosed(long peer, ChannelHandlerContext context);
   }
 
@@ -79,14 +79,14 @@ final class ElectionChannel extends ByteToMessageDecoder {
 
   private void closeIfSilent(ChannelHandlerContext context) {
     if (!greeted && context.channel().isActive()) {
-      refuse(context, "no hello within " + HELLO_LIMIT_MS + " ms");
+      refuse(context, "the peer did not identify itself within " + HELLO_LIMIT_MS + " ms");
     }
   }
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (refused) {
-      in.skipBytes(in.readableBytes()); // it was told why, once
+      in.skipBytes(in.readableBytes()); // the rejection was already logged
       return;
     }
     if (!greeted) {
@@ -113,13 +113,14 @@ final class ElectionChannel extends ByteToMessageDecoder {
     }
     in.skipBytes(Integer.BYTES);
     ByteBuf body = in.readSlice(length);
-    if (length >= ElectionMessage.MIN_BYTES) { // shorter ones are passed over, as in stock
+    if (length >= ElectionMessage.MIN_BYTES) {
+      // Apache ZooKeeper also skips shorter messages
       heard = true;
       owner.onMessage(peer, ElectionMessage.read(new JuteReader(body, ElectionMessage.MAX_BYTES)));
     }
   }
 
-  /** Nobody says more than is looked at: who says a lot is not read from meanwhile. */
+  /** Applies backpressure: stops reading until the notifications received so far are processed. */
   @Override
   public void channelReadComplete(ChannelHandlerContext context) throws Exception {
     super.channelReadComplete(context);
@@ -130,7 +131,7 @@ final class ElectionChannel extends ByteToMessageDecoder {
     }
   }
 
-  /** Says a vote. To one who does not read, only the last counts. */
+  /** Sends a notification. If the peer is not reading, only the latest one is kept. */
   void say(ChannelHandlerContext context, ElectionMessage message) {
     if (context.channel().isWritable()) {
       context.writeAndFlush(encode(context, message));
@@ -166,7 +167,7 @@ final class ElectionChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    greeted = true; // nothing waits for its hello any more
+    greeted = true; // disarms the hello timeout
   }
 
   @Override
@@ -180,20 +181,21 @@ final class ElectionChannel extends ByteToMessageDecoder {
     if (cause instanceof DecoderException && cause.getCause() instanceof JuteException bad) {
       refuse(context, String.valueOf(bad.getMessage()));
     } else if (cause instanceof IOException) {
-      log.debug("election connection lost peer={} reason={}", peer, cause.toString());
+      log.debug("Lost an election connection peer={} reason={}", peer, cause.toString());
     } else {
-      log.error("election connection closed, unexpected peer={}", peer, cause);
+      log.error("Closing an election connection after an unexpected error peer={}", peer, cause);
     }
     context.close();
   }
 
-  /** A stranger, or somebody who has gone mad: one line, and gone. */
+  /** Closes the connection to an unknown or misbehaving peer and logs the reason once. */
   private void refuse(ChannelHandlerContext context, String why) {
     if (refused) {
       return;
     }
     refused = true;
-    log.warn("election connection closed, {} address={}", why, context.channel().remoteAddress());
+    log.warn(
+        "Closing an election connection: {} address={}", why, context.channel().remoteAddress());
     context.close();
   }
 }

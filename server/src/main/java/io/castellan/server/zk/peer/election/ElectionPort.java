@@ -29,15 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives votes. Owned by the ensemble lane; its connections belong to event loops and
- * come to it as tasks.
+ * Sends and receives election notifications, like Apache ZooKeeper's QuorumCnxManager. Owned by the
+ * ensemble lane; the connections belong to event loops and report to it through tasks.
  */
 public final class ElectionPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ElectionPort.class);
   private static final int BIND_PAUSE_MS = 1000;
   private static final int RECALL_PAUSE_MS = 1000;
 
-  /** How long a server may leave a vote unanswered that is sent to it again and again. */
+  /** How long a resent notification may go unanswered before the connection is replaced. */
   private static final int SILENCE_MS = 2000;
 
   private final Lane lane;
@@ -48,10 +48,10 @@ public final class ElectionPort implements AutoCloseable {
   private final Map<Long, ElectionMessage> lastSent = new HashMap<>();
   private final Set<Long> dialing = new HashSet<>();
 
-  /** When a server was called again whose connection had been lost. */
+  /** When each server was last reconnected to after a lost connection. */
   private final Map<Long, Long> recalledMs = new HashMap<>();
 
-  /** Since when servers have said nothing to a vote that they were sent again. */
+  /** When the first unanswered resend went to each server. */
   private final Map<Long, Long> askedMs = new HashMap<>();
 
   private final Namesakes namesakes = new Namesakes();
@@ -59,16 +59,15 @@ public final class ElectionPort implements AutoCloseable {
   private final MovingListener port;
   private boolean silent;
 
-  /** Takes part in elections. On the ensemble lane. */
+  /** Receives election events on the ensemble lane. */
   public interface Voters {
-    /** A server has said what it votes for. */
+    /** Called for each notification from another server. */
     void onMessage(long from, ElectionMessage message);
 
-    /** A server was called, and is not there. */
+    /** Called when a server could not be reached at any of its addresses. */
     void onAbsent(long serverId);
   }
 
-  /** A port that is not open yet. */
   public ElectionPort(Lane lane, Transport transport, ElectionAddresses addresses, Voters voters) {
     this.lane = lane;
     this.transport = transport;
@@ -87,13 +86,12 @@ public final class ElectionPort implements AutoCloseable {
   }
 
   /**
-   * Opens the port, and waits for it if need be. By the thread that starts the server.
+   * Binds the election port, retrying if necessary. Called by the startup thread.
    *
-   * @param places where, see {@link Places#toListen}
-   * @param retries how often again when it cannot be had ({@code electionPortBindRetry}), a second
-   *     apart; 0 for as often as it takes, as where a new container's own name is not known yet
-   *     (ZOOKEEPER-3320)
-   * @throws IOException when it cannot be had
+   * @param places the addresses to bind; see {@link Places#toListen}
+   * @param retries the number of retries, one second apart ({@code electionPortBindRetry}); 0
+   *     retries forever, for example until a new container's host name resolves (ZOOKEEPER-3320)
+   * @throws IOException if the port cannot be bound
    */
   public void open(Set<InetSocketAddress> places, int retries) throws IOException {
     for (int count = 0; ; count++) {
@@ -104,16 +102,16 @@ public final class ElectionPort implements AutoCloseable {
         if (retries > 0 && count >= retries) {
           throw e;
         }
-        log.warn("election port cannot be had, trying again: {}", e.getMessage());
+        log.warn("Cannot bind the election port, retrying: {}", e.getMessage());
         pause();
       }
     }
   }
 
   /**
-   * Listens elsewhere from now on. By one thread that may wait.
+   * Rebinds the election port to new addresses. Called by a single thread that may block.
    *
-   * @throws IOException when one of the places cannot be had yet
+   * @throws IOException if an address cannot be bound yet
    */
   public void moveTo(Set<InetSocketAddress> places) throws IOException {
     port.listenAt(places);
@@ -124,11 +122,11 @@ public final class ElectionPort implements AutoCloseable {
       new CountDownLatch(1).await(BIND_PAUSE_MS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for the election port", e);
+      throw new IOException("Interrupted while waiting to bind the election port", e);
     }
   }
 
-  /** Sends a vote, now or once there is a connection. On the lane. */
+  /** Sends a notification, connecting first if necessary. Called on the ensemble lane. */
   public void send(long to, ElectionMessage message) {
     lastSent.put(to, message);
     ChannelHandlerContext connection = connections.get(to);
@@ -140,10 +138,10 @@ public final class ElectionPort implements AutoCloseable {
   }
 
   /**
-   * Sends a vote again, for nobody has answered. After a network has dropped packets for a while,
-   * the other side may have given up the connection, and it would take minutes until this side
-   * hears of it: who has said nothing since it was last asked is called anew. Whoever has the
-   * larger number then has both sides use the new connection, as among stock servers. On the lane.
+   * Resends an unanswered notification, and reconnects if the peer has been silent since an earlier
+   * resend. After a network outage the peer may have dropped the connection, which TCP would take
+   * minutes to report. As in Apache ZooKeeper, both sides then use the new connection opened by the
+   * higher server ID. Called on the ensemble lane.
    */
   public void sendAgain(long to, ElectionMessage message) {
     long nowMs = nowMs();
@@ -158,14 +156,14 @@ public final class ElectionPort implements AutoCloseable {
     send(to, message);
   }
 
-  /** Numbers of strangers must not fill the memory. */
+  /** Bounds the memory that unknown server IDs can consume. */
   private void forgetStranger(long id) {
     if (!addresses.isMember(id) && !connections.containsKey(id)) {
       lastSent.remove(id);
     }
   }
 
-  /** Calls nobody any more, as the event loops are about to end. On the lane. */
+  /** Stops opening connections before the event loops shut down. Called on the ensemble lane. */
   public void fallSilent() {
     silent = true;
   }
@@ -204,10 +202,11 @@ public final class ElectionPort implements AutoCloseable {
         .addListener((ChannelFuture dialed) -> onDialed(to, keeps, dialed));
   }
 
-  /** On the event loop. */
+  /** Runs on the event loop. */
   private void onDialed(long to, boolean keeps, ChannelFuture dialed) {
     if (!dialed.isSuccess()) {
-      log.debug("server {} cannot be reached: {}", to, dialed.cause().toString());
+      log.debug(
+          "Cannot connect to the election port of server {}: {}", to, dialed.cause().toString());
       lane.execute(
           () -> {
             dialing.remove(to);
@@ -222,12 +221,13 @@ public final class ElectionPort implements AutoCloseable {
     Channel channel = dialed.channel();
     ChannelHandlerContext context = channel.pipeline().context(ElectionChannel.class);
     if (context == null) {
-      lane.execute(() -> dialing.remove(to)); // it was closed by now
+      lane.execute(() -> dialing.remove(to)); // the channel has already closed
       return;
     }
     ChannelFuture greeted = context.writeAndFlush(ElectionChannel.encode(context, hello()));
     if (!keeps) {
-      greeted.addListener(ChannelFutureListener.CLOSE); // the other one, asked so, connects back
+      // the server with the higher ID connects back
+      greeted.addListener(ChannelFutureListener.CLOSE);
     }
     lane.execute(
         () -> {
@@ -240,7 +240,7 @@ public final class ElectionPort implements AutoCloseable {
         });
   }
 
-  /** Whoever has the larger number calls back. */
+  /** Logs an error if a server with a higher ID repeatedly fails to connect back. */
   private void onGreeted(long to) {
     String alone = connections.containsKey(to) ? null : unanswered.onCalled(to, nowMs());
     if (alone != null) {
@@ -253,7 +253,10 @@ public final class ElectionPort implements AutoCloseable {
     return lane.clock().monotonicMs();
   }
 
-  /** Releases before 3.6 understand one address only, so that several are told if they are on. */
+  /**
+   * Builds the hello. Releases before 3.6 understand only one address, so several are sent only
+   * with multi-address enabled.
+   */
   private ElectionHello hello() {
     List<String> own = addresses.own().stream().map(Places::text).toList();
     return addresses.several()
@@ -270,19 +273,19 @@ public final class ElectionPort implements AutoCloseable {
     }
     ElectionMessage last = lastSent.get(peer);
     if (last != null && !silent) {
-      write(context, last); // it may have been lost with the connection before
+      write(context, last); // it may have been lost with the previous connection
     }
   }
 
-  /** What event loops hear, on its way to the lane. */
+  /** Forwards connection events from the event loops to the ensemble lane. */
   private final class Hands implements ElectionChannel.Owner {
     @Override
     public @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello) {
       long peer = hello.serverId();
       if (!addresses.admits(peer)) {
-        return "server " + peer + " is not in the configuration";
+        return "server " + peer + " is not in the ensemble config";
       } else if (peer == addresses.serverId()) {
-        return "it has this server's own number, " + peer;
+        return "the peer's myid duplicates this server's ID " + peer;
       } else if (peer < addresses.serverId()) {
         InetSocketAddress address;
         try {
@@ -311,7 +314,10 @@ public final class ElectionPort implements AutoCloseable {
       onConnected(peer, context);
     }
 
-    /** Where it says that it votes; where it comes from, if it does not know its own address. */
+    /**
+     * Returns the election address in the hello, or the remote address if the hello has none or a
+     * wildcard.
+     */
     private InetSocketAddress placeOf(ElectionHello hello, ChannelHandlerContext context) {
       InetSocketAddress remote = (InetSocketAddress) context.channel().remoteAddress();
       if (hello.addresses().isEmpty()) {
@@ -336,7 +342,8 @@ public final class ElectionPort implements AutoCloseable {
     public void afterMessages(Runnable then) {
       lane.execute(
           () -> {
-            if (!silent) { // else the event loops may have ended, and nothing is read any more
+            if (!silent) {
+              // after a stop the event loops may be gone, so reading must not resume
               then.run();
             }
           });
@@ -357,7 +364,10 @@ public final class ElectionPort implements AutoCloseable {
           });
     }
 
-    /** At once, to learn whether it is gone; but not again and again if it hangs up each time. */
+    /**
+     * Reconnects at once to detect a dead peer, with a backoff in case the peer keeps closing the
+     * connection.
+     */
     private void callAgain(long peer) {
       long nowMs = nowMs();
       Long before = recalledMs.get(peer);

@@ -5,16 +5,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that two servers have the same number, as when a machine was copied with its {@code
- * myid}. Each takes the other's place with those whom it calls, again and again, and neither serves
- * for long; one that has moved comes from elsewhere too, but does not go back. Owned by the
- * ensemble lane.
+ * Detects two servers with the same ID, for example after a machine was cloned with its {@code
+ * myid}. They keep displacing each other's connections, so the ID alternates between two hosts. A
+ * server that has simply moved does not return to its old host. Owned by the ensemble lane.
  */
 public final class Namesakes {
-  /** Between leaving a host and coming back from it, and between two lines of the log. */
+  /**
+   * The window for detecting a return to the previous host, and the minimum interval between
+   * reports.
+   */
   static final int LIMIT_MS = 60_000;
 
-  /** Numbers of strangers must not fill the memory. */
+  /** Bounds the memory that unknown server IDs can consume. */
   private static final int MOST_KEPT = 256;
 
   private final Map<Long, Whereabouts> byServer = new HashMap<>();
@@ -34,10 +36,9 @@ public final class Namesakes {
   }
 
   /**
-   * A server has called and said who it is.
+   * Records the host from which a server ID has connected.
    *
-   * @param host where it comes from
-   * @return what the operator should know, or null
+   * @return an error message to log, or null
    */
   public @Nullable String onIntroduced(long serverId, String host, long nowMs) {
     if (byServer.size() >= MOST_KEPT) {
@@ -57,7 +58,7 @@ public final class Namesakes {
       return null;
     }
     known.toldMs = nowMs;
-    return "two servers have the number %d, at %s and at %s (expected: a myid of its own for each)"
+    return "Duplicate server ID %d is used by both %s and %s. Give each server a unique myid"
         .formatted(serverId, before, host);
   }
 }

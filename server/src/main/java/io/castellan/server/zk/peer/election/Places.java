@@ -6,17 +6,17 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** The addresses of a server's ports for other servers, which a configuration names. */
+/** Derives the addresses of a server's quorum and election ports from its {@code server.N} line. */
 public final class Places {
   private Places() {}
 
   /**
-   * Where a server is to listen, unresolved where a host is named: in a new container its own name
-   * may not be known yet.
+   * Returns the addresses to bind. Host names stay unresolved, because a new container's name may
+   * not resolve yet.
    *
-   * @param own the server's line
-   * @param port which of the ports of each address
-   * @param onAllInterfaces whether on all of the machine's addresses ({@code quorumListenOnAllIPs})
+   * @param own this server's line
+   * @param port selects the port from each address
+   * @param onAllInterfaces whether to bind the wildcard address ({@code quorumListenOnAllIPs})
    */
   public static Set<InetSocketAddress> toListen(
       ServerLine own, ToIntFunction<ServerLine.Address> port, boolean onAllInterfaces) {

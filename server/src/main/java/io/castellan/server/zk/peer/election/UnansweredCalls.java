@@ -5,34 +5,31 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that servers with larger numbers take this one's calls and do not call back, as they
- * should: they call another address, since the line of this server leads elsewhere, or since
- * another has its number. It would look for a leader for ever and not say why. Owned by the
- * ensemble lane.
+ * Detects a server with a higher ID that accepts this server's election connections but never
+ * connects back. It is connecting elsewhere, because its {@code server.N} line for this server is
+ * wrong or another server has the same ID. Without a report, this server would stay LOOKING with no
+ * explanation. Owned by the ensemble lane.
  */
 final class UnansweredCalls {
-  /** How long a server may take to call back. */
+  /** How long a server may take to connect back. */
   static final int PATIENCE_MS = 10_000;
 
-  /** Between two lines of the log about the same server. */
+  /** The minimum interval between reports about the same server. */
   static final int PAUSE_MS = 60_000;
 
   private final long serverId;
 
-  /** When a line of the log is due about a server. */
+  /** When the next report about each server is due. */
   private final Map<Long, Long> dueMs = new HashMap<>();
 
-  /**
-   * @param serverId this server's number
-   */
   UnansweredCalls(long serverId) {
     this.serverId = serverId;
   }
 
   /**
-   * A server has taken a call, and should call back.
+   * Records that a server accepted a connection and should connect back.
    *
-   * @return what the operator should know, or null
+   * @return an error message to log, or null
    */
   @Nullable String onCalled(long to, long nowMs) {
     Long due = dueMs.putIfAbsent(to, nowMs + PATIENCE_MS);
@@ -40,11 +37,11 @@ final class UnansweredCalls {
       return null;
     }
     dueMs.put(to, nowMs + PAUSE_MS);
-    return "server %d takes calls and does not call back (expected: the line server.%d leads here, also from there, and no other server has the myid %d)"
+    return "Server %d accepts election connections but does not connect back. Check that server.%d in its config resolves to this host, and that no other server has myid %d"
         .formatted(to, serverId, serverId);
   }
 
-  /** There is a connection to a server, or it is not there. */
+  /** Stops tracking a server that has connected or is unreachable. */
   void forget(long server) {
     dueMs.remove(server);
   }

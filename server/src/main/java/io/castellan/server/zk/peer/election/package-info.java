@@ -1,10 +1,10 @@
 /**
- * The connections on which servers vote: one between any two, used both ways, made by whichever has
- * the larger number.
+ * The connections used for leader election. Each pair of servers shares one connection, which the
+ * server with the higher ID opens.
  *
- * <p>What looks wrong and is right: a server with the smaller number connects too, says who it is,
- * and hangs up; that is how it asks the other to connect back. And a message that could not be sent
- * yet is replaced by the next one: only the last vote counts.
+ * <p>Surprising decisions: the server with the lower ID also connects, identifies itself and
+ * disconnects, which asks the other to connect back. An unsent notification is replaced by the next
+ * one, because only the latest vote matters.
  */
 @NullMarked
 package io.castellan.server.zk.peer.election;

@@ -5,20 +5,23 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * Rings at a time that moves with every message: whoever sends a lot of them must not leave a timer
- * behind for each. A timer that is there already looks again when it is due. Owned by its lane.
+ * A timer for a deadline that may move with every message. It does not schedule a task per change,
+ * which a flood of messages could exploit; an existing task re-checks the deadline when it fires.
+ * Owned by its lane.
  */
 final class Alarm {
   private final Lane lane;
   private final LongSupplier deadlineMs;
   private final Runnable onDeadline;
 
-  /** When timers are due that are there; each new one is due before all others. */
+  /** The due times of scheduled tasks. A task is added only if it is due before all others. */
   private final TreeSet<Long> timersMs = new TreeSet<>();
 
   /**
-   * @param deadlineMs when it is to ring, by the lane's monotonic clock; {@link Long#MAX_VALUE} for
-   *     never
+   * Creates the timer.
+   *
+   * @param deadlineMs supplies the deadline on the lane's monotonic clock, or {@link
+   *     Long#MAX_VALUE} for none
    */
   Alarm(Lane lane, LongSupplier deadlineMs, Runnable onDeadline) {
     this.lane = lane;
@@ -26,7 +29,7 @@ final class Alarm {
     this.onDeadline = onDeadline;
   }
 
-  /** The deadline may have changed. */
+  /** Schedules a task if the deadline has moved earlier than any scheduled one. */
   void set() {
     long nextMs = deadlineMs.getAsLong();
     if (nextMs < Long.MAX_VALUE && timersMs.floor(nextMs) == null) {

@@ -24,16 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member is, one thing after the other: elect, take a role, and when that is over elect
- * again. Owned by the ensemble lane.
+ * The life cycle of a quorum peer: run an election, assume the resulting role, and start another
+ * election when the role ends. Owned by the ensemble lane.
  */
 final class Career {
   private static final Logger log = LoggerFactory.getLogger(Career.class);
 
-  /** How long readers wait at least, for most elections are over by then. */
+  /** The minimum time before read-only mode starts, by which most elections have finished. */
   private static final int LEAST_READ_ONLY_MS = 2000;
 
-  /** Between two attempts to learn from an ensemble to which this server's history is strange. */
+  /**
+   * The delay before retrying after a leader proposed an epoch below this server's currentEpoch.
+   */
   private static final int STRANGER_PAUSE_MS = 1000;
 
   private final Lane lane;
@@ -51,20 +53,22 @@ final class Career {
   private long lookingSinceMs;
   private long learningSinceMs;
 
-  /** Whether the tree was not the leader's once. */
+  /** Whether a digest mismatch with the leader has already triggered a resync. */
   private boolean differed;
 
-  /** Counts leaders that were looked for, so that observers try one server after the other. */
+  /** Counts connection attempts, so that an observer rotates through the observer masters. */
   private int attempts;
 
   private boolean leaving;
   private boolean over;
 
-  /** Counts roles, so that what was begun in an earlier one is recognised. */
+  /** Incremented on each role change, so that timers of an earlier role can be ignored. */
   private long term;
 
   /**
-   * @param dropClients closes the connections of all clients
+   * Creates the life cycle.
+   *
+   * @param dropClients closes all client connections
    */
   Career(
       Ensemble ensemble,
@@ -98,21 +102,20 @@ final class Career {
             transport,
             this::look,
             this::take,
-            () -> leave("those who elected it vote for another"));
+            () -> leave("the servers that elected this leader now vote for another"));
   }
 
-  /** Its part in elections. */
   Voting voting() {
     return voting;
   }
 
-  /** Looks for a leader. */
+  /** Starts a leader election. */
   void look() {
     if (over) {
       return;
     }
     log.info(
-        "looking for a leader zxid={} epoch={}",
+        "Starting leader election zxid={} epoch={}",
         Zxid.hex(ensemble.tree().lastZxid()),
         history.currentEpoch());
     metrics.onLooking();
@@ -128,7 +131,7 @@ final class Career {
 
   private void serveReaders(long begun) {
     if (begun == term && !over) {
-      log.warn("serving readers only, for there is no leader");
+      log.warn("No leader has been elected, serving clients in read-only mode");
       ensemble.serveReaders();
     }
   }
@@ -141,7 +144,7 @@ final class Career {
     }
     long leader = result.vote().leader();
     log.info(
-        "elected state={} leader={} zxid={} epoch={} round={}",
+        "Leader election finished state={} leader={} zxid={} epoch={} round={}",
         result.state(),
         leader,
         Zxid.hex(result.vote().zxid()),
@@ -156,11 +159,13 @@ final class Career {
       List<InetSocketAddress> addresses =
           roster.leadersFor(leader, roles.observerMasterPort(), attempts++);
       if (addresses.isEmpty()) {
-        leave("leader " + leader + " is not in the configuration");
+        leave("the elected leader " + leader + " is not in the ensemble config");
         return;
       }
       links.dial(
-          addresses, () -> learn(standing, leader), () -> leave("the leader cannot be reached"));
+          addresses,
+          () -> learn(standing, leader),
+          () -> leave("cannot connect to the leader's quorum port"));
     }
     tick(term);
   }
@@ -198,7 +203,7 @@ final class Career {
         });
   }
 
-  /** The ensemble is established, for this server: clients may come. */
+  /** Starts serving clients once the leader is established and this server is synced. */
   void serve(long epoch) {
     if (leaving || over) {
       return;
@@ -213,52 +218,54 @@ final class Career {
       metrics.onSynced(nowMs() - learningSinceMs, role instanceof Observing);
     }
     log.info(
-        "serving mode={} leader={} epoch={} zxid={}",
+        "Joined the quorum and started serving mode={} leader={} epoch={} zxid={}",
         role.mode(),
         voting.leader(),
         epoch,
         Zxid.hex(ensemble.tree().lastZxid()));
   }
 
-  /** The ensemble has changed, and the leader that did it has said who leads next. */
+  /** Switches to the leader that a reconfig designated, without an election. */
   void goOnWith(long leader) {
-    leave("server " + leader + " leads in the new configuration", () -> voting.appoint(leader));
+    leave(
+        "a reconfig designated server " + leader + " as the leader", () -> voting.appoint(leader));
     if (leader == settings.serverId()) {
-      links.listen(PeerLinks.Listening.HOLDING); // learners may be here before this one is ready
+      // learners may connect before this server is ready to lead
+      links.listen(PeerLinks.Listening.HOLDING);
     }
   }
 
   /**
-   * The leader is in an epoch before that of this server's history.
+   * Leaves a leader whose epoch is lower than this server's currentEpoch.
    *
-   * @throws StorageException once it is certain that the history is another ensemble's: at the next
-   *     election it would win over that of all others
+   * @throws StorageException once it is certain that the local data belongs to another ensemble,
+   *     because that data would win the next election
    */
   void leaveAsStranger(long epoch) {
     if (estrangement.onTold(nowMs())) {
       throw history.strange(epoch);
     }
     leave(
-        "the leader is in epoch " + epoch + ", and the history here of a later one",
+        "the leader's epoch " + epoch + " is lower than this server's currentEpoch",
         () -> lane.schedule(STRANGER_PAUSE_MS, this::look));
   }
 
   /**
-   * The tree is not the leader's after a transaction that both have, so their histories differ
-   * somewhere before it. This server takes all of the leader's then, but once only: should they
-   * differ again, it is the way that they are summed up (ZOOKEEPER-3915), and is only counted.
+   * Handles a digest mismatch, which means that this server's history diverged from the leader's at
+   * or before {@code zxid}. It requests a full sync only once. A repeated mismatch points to a
+   * difference in how the digests are computed (ZOOKEEPER-3915) and is only counted.
    */
   void onDiffering(long zxid) {
     if (differed) {
       return;
     }
     differed = true;
-    log.error("the tree is not the leader's zxid={}: all of it is taken anew", Zxid.hex(zxid));
+    log.error("Digest mismatch with the leader, requesting a full sync zxid={}", Zxid.hex(zxid));
     ensemble.carryOut(
-        List.of(new Step.StartAnew(), new Step.Leave("its tree is not the leader's")));
+        List.of(new Step.StartAnew(), new Step.Leave("digest mismatch with the leader")));
   }
 
-  /** The role is over. */
+  /** Ends the current role and starts an election. */
   void leave(String why) {
     leave(why, this::look);
   }
@@ -271,7 +278,7 @@ final class Career {
     term++;
     Role role = ensemble.role();
     log.warn(
-        "leaving mode={} epoch={} zxid={} because {}",
+        "Leaving the quorum role and closing client connections mode={} epoch={} zxid={} reason={}",
         role.mode(),
         history.currentEpoch(),
         Zxid.hex(ensemble.tree().lastZxid()),
@@ -286,12 +293,13 @@ final class Career {
     List<Step> left = role.onLeft();
     ensemble.take(new Looking());
     ensemble.carryOut(left);
-    // In turn: whatever the role had still under way is behind it by then.
+    // The fsync is queued behind any steps that the old role still has pending.
     ensemble.carryOut(List.of(new Step.Force()));
     ensemble.afterSteps(
         () -> {
           if (role instanceof Observing && !roles.observerLogs() && !roster.observes()) {
-            // From now on others count on what it has, which was in memory only.
+            // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
+            // be made durable.
             ensemble.carryOut(List.of(new Step.Install(ensemble.snapshotImage())));
           }
           ensemble.afterSteps(() -> goOn(next));
@@ -307,7 +315,10 @@ final class Career {
     }
   }
 
-  /** Those who vote are let be for a while, and then not all observers come at once. */
+  /**
+   * Returns an observer's reconnect delay. It gives the voters time to settle, with jitter so that
+   * observers do not all connect at once.
+   */
   private long observerDelayMs() {
     long spreadMs = roles.observerSpreadMs();
     return roles.observerDelayMs()
@@ -318,7 +329,7 @@ final class Career {
     return lane.clock().monotonicMs();
   }
 
-  /** Takes no part any more. */
+  /** Stops taking part in the ensemble. */
   void end() {
     over = true;
     term++;

@@ -7,11 +7,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to a leader, at one address after the other, in several attempts if need be. Owned by
- * the ensemble lane.
+ * Connects a learner to its leader, trying each address in turn and retrying until a time limit.
+ * Owned by the ensemble lane.
  */
 final class LeaderDial {
-  /** A leader that does not answer by then is not one any more. */
+  /** A leader that is still unreachable after this many rounds is assumed to be gone. */
   private static final int MOST_ROUNDS = 10;
 
   private static final int ATTEMPT_LIMIT_MS = 5000;
@@ -24,10 +24,10 @@ final class LeaderDial {
   private long current;
   private @Nullable InetSocketAddress connectedAddress;
 
-  /** Makes one connection, see {@link PeerPort#dial}. */
+  /** Makes a single connection attempt; see {@link PeerPort#dial}. */
   @FunctionalInterface
   interface Way {
-    /** Tells of the connection, or of null when there is none. */
+    /** Connects and passes the connection, or null on failure, to the callback. */
     void dial(
         InetSocketAddress leader, int timeoutMs, Consumer<@Nullable PeerConnection> connected);
   }
@@ -47,16 +47,19 @@ final class LeaderDial {
       return new Attempt(number, addresses, count + 1, untilMs, connected, failed);
     }
 
-    /** Whether all addresses were tried as often. */
+    /** Returns whether every address has been tried equally often. */
     boolean beginsRound() {
       return count % addresses.size() == 0;
     }
   }
 
   /**
-   * @param pauseMs after all addresses were tried ({@code leaderConnectDelayDuringRetryMs})
-   * @param addressLimitMs for one address, if there are several
-   * @param limitMs for all of it ({@code connectToLearnerMasterLimit})
+   * Creates the connector.
+   *
+   * @param pauseMs the delay after all addresses have failed ({@code
+   *     leaderConnectDelayDuringRetryMs})
+   * @param addressLimitMs the connect timeout for each of several addresses
+   * @param limitMs the total time limit ({@code connectToLearnerMasterLimit})
    */
   LeaderDial(Lane lane, Way way, int pauseMs, int addressLimitMs, long limitMs) {
     this.addressLimitMs = addressLimitMs;
@@ -66,26 +69,26 @@ final class LeaderDial {
     this.limitMs = limitMs;
   }
 
-  /** Begins, and forgets what it was about before. */
+  /** Starts connecting and abandons any earlier attempt. */
   void dial(
       List<InetSocketAddress> addresses, Consumer<PeerConnection> connected, Runnable failed) {
     long untilMs = lane.clock().monotonicMs() + limitMs;
     dial(new Attempt(++current, addresses, 0, untilMs, connected, failed));
   }
 
-  /** The address of the last successful attempt; null before the first. */
+  /** Returns the address of the last successful attempt, or null if there was none. */
   @Nullable InetSocketAddress connectedAddress() {
     return connectedAddress;
   }
 
-  /** Nobody wants the connection any more. */
+  /** Abandons the current attempt. */
   void cancel() {
     current++;
   }
 
   private void dial(Attempt attempt) {
     if (attempt.number != current) {
-      return; // it is over already
+      return; // cancelled or superseded
     }
     long leftMs = attempt.untilMs - lane.clock().monotonicMs();
     if (leftMs <= 0 || attempt.count >= MOST_ROUNDS * attempt.addresses.size()) {

@@ -20,19 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Committed transactions on their way from the log on disk to a learner. A lane of its own reads
- * them, one chunk ahead of the socket: neither a slow disk nor a slow learner holds up anybody
- * else, and nothing more of them is in memory. Owned by the connection's event loop, but for what
- * reads.
+ * Streams committed transactions from the transaction log to a learner. A dedicated lane reads one
+ * chunk ahead of the socket, so memory use is bounded and neither a slow disk nor a slow learner
+ * blocks other work. Owned by the connection's event loop, except for the reader state.
  */
 final class LoggedChunks implements ChunkedInput<ByteBuf> {
   private static final Logger log = LoggerFactory.getLogger(LoggedChunks.class);
   private static final int CHUNK_BYTES = 1 << 16;
 
-  /** How soon to look again for what this server is about to write to its log. */
+  /** The interval for polling for transactions that are not yet in the log. */
   private static final int PAUSE_MS = 5;
 
-  /** How often at most: then its disk is so slow that the learner is better off with all. */
+  /**
+   * The poll limit. Beyond it the disk is so slow that the learner is better served by a snapshot.
+   */
   private static final int MOST_PAUSES = 2000;
 
   private final Lane lane;
@@ -53,7 +54,9 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
   private int pauses;
 
   /**
-   * @param lane reads from disks, and does nothing that anybody waits for
+   * Creates the stream.
+   *
+   * @param lane the lane that reads the log, which has no latency-sensitive work
    */
   LoggedChunks(Lane lane, LoggedHistory history, Channel channel, long afterZxid, long untilZxid) {
     this.lane = lane;
@@ -68,15 +71,18 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
     return closed || (ended && ready == null);
   }
 
-  /** The older form of the next one, which the interface still has. */
+  /** Deprecated overload that the interface still requires. */
   @Override
   @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // callers are Netty's
+  @SuppressWarnings("InlineMeSuggester") // only Netty calls it
   public @Nullable ByteBuf readChunk(ChannelHandlerContext context) {
     return readChunk(context.alloc());
   }
 
-  /** Null while the next one is being read; whoever reads it asks for another try. */
+  /**
+   * Returns null while the next chunk is being read. The transfer is resumed when the read
+   * completes.
+   */
   @Override
   public @Nullable ByteBuf readChunk(ByteBufAllocator allocator) {
     ByteBuf next = ready;
@@ -91,7 +97,7 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
     return next;
   }
 
-  /** On the lane. */
+  /** Reads the next chunk. Runs on the reader lane. */
   private void read() {
     ByteBuf chunk = PooledByteBufAllocator.DEFAULT.buffer(CHUNK_BYTES);
     try {
@@ -130,7 +136,7 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
     } else if (pauses++ < MOST_PAUSES) {
       lane.schedule(PAUSE_MS, this::read);
     } else {
-      fail("the log does not come to transaction 0x" + Long.toHexString(untilZxid));
+      fail("timed out waiting for the log to reach zxid 0x" + Long.toHexString(untilZxid));
     }
   }
 
@@ -162,7 +168,9 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
   }
 
   private void fail(String why) {
-    log.warn("learner is sent away, its history cannot be read: {}", why);
+    log.warn(
+        "Disconnecting a learner because its DIFF cannot be read from the transaction log: {}",
+        why);
     history.distrust(untilZxid);
     closeStretch();
     channel.close();
@@ -176,7 +184,7 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
     }
   }
 
-  /** The connection is gone, or all is sent. */
+  /** Called when the transfer is complete or the connection has closed. */
   @Override
   public void close() {
     closed = true;
@@ -190,7 +198,7 @@ final class LoggedChunks implements ChunkedInput<ByteBuf> {
     }
   }
 
-  /** Unknown: it is not read before it is sent. */
+  /** Returns -1, because the length is unknown until the log has been read. */
   @Override
   public long length() {
     return -1;

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server as one of an ensemble: hears its peers, and carries out what its role decides. Owned
- * by the ensemble lane.
+ * This server as a member of an ensemble: passes messages from peers to the current role and
+ * executes the role's steps. Owned by the ensemble lane.
  */
 public final class Member implements MemberSteps, Peers, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Member.class);
@@ -52,12 +52,14 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
   private final int observerMasterPort;
 
   /**
-   * @param snapshotLane where snapshots are written
-   * @param historyLane where the log is read for learners
-   * @param store not yet used by anybody else
-   * @param committedLog the last transactions that recovery has replayed
-   * @param planners makes the planner of a role that leads
-   * @param dropClients closes the connections of all clients
+   * Creates the peer.
+   *
+   * @param snapshotLane writes snapshots
+   * @param historyLane reads the transaction log for learners
+   * @param store the data directories, not yet in use by any other thread
+   * @param committedLog the last transactions replayed during recovery
+   * @param planners creates the leader role's planner
+   * @param dropClients closes all client connections
    */
   public Member(
       Ensemble ensemble,
@@ -112,26 +114,26 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
   }
 
   /**
-   * Opens the ports. By the thread that starts the server.
+   * Binds the election and quorum ports. Called by the startup thread.
    *
-   * @param own this server's line
-   * @param retries how often again when the election port cannot be had, 0 for as often as it takes
-   * @throws IOException when they cannot be had
+   * @param own this server's {@code server.N} line
+   * @param retries the number of retries for the election port; 0 retries forever
+   * @throws IOException if a port cannot be bound
    */
   public void open(ServerLine own, int retries) throws IOException {
     ports.open(own, retries);
   }
 
   /**
-   * Has them where a new line of this server says.
+   * Rebinds the ports after a reconfig has changed this server's line.
    *
-   * @param lane on which this is called, and which may wait for names and ports
+   * @param lane the calling lane, which may block on DNS lookups and binds
    */
   public void movePorts(ServerLine own, Lane lane) {
     ports.moveTo(own, lane);
   }
 
-  /** Looks for a leader. On the lane, once. */
+  /** Starts the first leader election. Called once, on the ensemble lane. */
   public void start() {
     career.look();
   }
@@ -192,7 +194,9 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
     return metrics;
   }
 
-  /** Have somebody told, on the lane, of this server's line in each new configuration. */
+  /**
+   * Registers a listener that receives this server's line in each new config, on the ensemble lane.
+   */
   public void onOwnLine(Consumer<ServerLine> then) {
     roster.onOwnLine(then);
   }
@@ -202,7 +206,7 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
     return learners == null ? 0 : learners.syncing(wholeState);
   }
 
-  /** A peer has said something. On the lane. */
+  /** Passes a peer's message to the current role. Runs on the ensemble lane. */
   void onMessage(long connection, PeerMessage message) {
     traffic.onReceived(message);
     ensemble.carryOut(
@@ -212,7 +216,7 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
                 connection, message, lane.clock().monotonicMs(), lane.clock().wallClockMs()));
   }
 
-  /** A connection is gone. On the lane. */
+  /** Reports a closed connection to the current role. Runs on the ensemble lane. */
   void onClosed(long connection) {
     ensemble.carryOut(ensemble.role().onClosed(connection));
   }
@@ -225,7 +229,7 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
               && ensemble.isWaiting(proposal.txn().zxid());
       traffic.onSent(send.to(), send.message(), links.send(send.to(), send.message(), waits));
     } else if (step instanceof Step.Drop drop) {
-      log.warn("learner dropped, {}", drop.why());
+      log.warn("Disconnecting a learner: {}", drop.why());
       links.close(drop.connection());
     } else if (step instanceof Step.Serve serve) {
       serve(serve);
@@ -283,10 +287,10 @@ public final class Member implements MemberSteps, Peers, AutoCloseable {
     career.serve(serve.epoch());
   }
 
-  /** Takes no part any more. When this returns nothing of it runs on the lane, or will. */
+  /** Leaves the ensemble. On return, this peer runs no further work on the ensemble lane. */
   @Override
   public void close() {
-    if (!lane.hasEnded()) { // or never started
+    if (!lane.hasEnded()) { // a lane that never started also counts as ended
       CompletableFuture<Boolean> quiet = new CompletableFuture<>();
       lane.execute(
           () -> {

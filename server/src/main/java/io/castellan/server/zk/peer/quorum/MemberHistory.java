@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's epochs and its history, in memory as they are on the disk: every step here waits for
- * it. Owned by the ensemble lane.
+ * Executes a quorum peer's disk steps and caches its persisted epochs. Later steps wait until the
+ * disk operation completes. Owned by the ensemble lane.
  */
 final class MemberHistory {
   private static final Logger log = LoggerFactory.getLogger(MemberHistory.class);
@@ -28,9 +28,6 @@ final class MemberHistory {
   private long currentEpoch;
   private boolean startsAnew;
 
-  /**
-   * @param snapshotLane where snapshots are written
-   */
   MemberHistory(Ensemble ensemble, Lane snapshotLane, MemberStore store) {
     this.ensemble = ensemble;
     this.snapshotLane = snapshotLane;
@@ -40,21 +37,20 @@ final class MemberHistory {
     this.currentEpoch = epochs.current();
   }
 
-  /** The epoch whose history this server has. */
   long currentEpoch() {
     return currentEpoch;
   }
 
   /**
-   * That the history is another ensemble's.
+   * Returns the error for data that belongs to another ensemble.
    *
-   * @param epoch that of this one
+   * @param epoch the leader's epoch
    */
   StorageException strange(long epoch) {
     return store.epochs().strange(epoch);
   }
 
-  /** With what this server takes up a role. */
+  /** Returns the state with which this server assumes a role. */
   Standing standing(long serverId) {
     return new Standing(
         serverId,
@@ -66,10 +62,10 @@ final class MemberHistory {
   }
 
   /**
-   * Begins a step of the disk.
+   * Starts a disk step.
    *
-   * @param next to be called on the ensemble lane when it is done
-   * @return whether it is done already
+   * @param next runs on the ensemble lane when the step completes
+   * @return whether the step has already completed
    */
   boolean begin(Step step, Runnable next) {
     if (step instanceof Step.StartAnew) {
@@ -97,22 +93,22 @@ final class MemberHistory {
     } else if (step instanceof Step.Install install) {
       afterSnapshots(() -> install(install.image()), next);
     } else {
-      throw new IllegalStateException("step: " + step + " (expected: one of the disk)");
+      throw new IllegalStateException("Unexpected step " + step + ", which is not a disk step");
     }
     return false;
   }
 
-  /** Everything that was logged is on stable storage before this is called. */
+  /** Runs the task after everything logged so far is fsynced. */
   void afterForce(Runnable next) {
     ensemble.onLogLane(() -> MemberHistory::nothing, next);
   }
 
-  /** To force the log is all that is wanted. */
+  /** The follow-up for a step that only needs the fsync. */
   private static void nothing() {}
 
   /**
-   * What replaces files must not meet a snapshot that is still being written: it would come to be
-   * after its state was given up.
+   * Runs a task that replaces files after any snapshot in progress has finished. Otherwise that
+   * snapshot could appear after its state was discarded.
    */
   private void afterSnapshots(Supplier<Runnable> onDisk, Runnable next) {
     Lane lane = ensemble.lane();
@@ -120,18 +116,18 @@ final class MemberHistory {
     snapshotLane.execute(() -> lane.execute(() -> ensemble.onLogLane(onDisk, next)));
   }
 
-  /** On the txnlog lane. */
+  /** Runs on the txnlog lane. */
   private Runnable truncate(long zxid) {
-    log.info("history is cut after zxid={}", Zxid.hex(zxid));
+    log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
     ZnodeTree remaining = new ZnodeTree(ensemble.tree().image().rules());
     store.truncate(zxid, remaining);
     return () -> ensemble.become(remaining, zxid);
   }
 
-  /** On the txnlog lane. */
+  /** Runs on the txnlog lane. */
   private Runnable install(SnapshotImage image) {
     log.info(
-        "history is replaced by the leader's zxid={} nodes={}",
+        "Replacing the local data with the leader's state zxid={} nodes={}",
         Zxid.hex(image.zxid()),
         image.tree().count());
     store.install(image);

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member does when its ensemble changes: keep the configuration on its disk, and go by it.
+ * Persists and applies a quorum peer's config changes, and looks up servers in the current config.
  * Owned by the ensemble lane.
  */
 final class MemberRoster {
@@ -34,7 +34,9 @@ final class MemberRoster {
   private String refused = "";
 
   /**
-   * @param files null when there is no file to keep it in
+   * Creates the manager.
+   *
+   * @param files null if there is no config file to update
    */
   MemberRoster(
       Ensemble ensemble,
@@ -54,13 +56,19 @@ final class MemberRoster {
     onOwnLine = then;
   }
 
-  /** Whether this server only observes; one that is not in the configuration follows. */
+  /**
+   * Returns whether this server is an observer. A server that is absent from the config is a
+   * non-voting follower.
+   */
   boolean observes() {
     ServerLine own = roster.active().find(serverId);
     return own != null && own.observer();
   }
 
-  /** Where a server leads, unresolved: a name is looked up anew at each attempt; or nothing. */
+  /**
+   * Returns a server's quorum addresses, or an empty list if it is unknown. They are unresolved, so
+   * each attempt repeats the DNS lookup.
+   */
   List<InetSocketAddress> quorumAddresses(long id) {
     ServerLine line = roster.active().find(id);
     if (line == null) {
@@ -74,10 +82,10 @@ final class MemberRoster {
   }
 
   /**
-   * Where this server may learn from a leader: from itself, or for observers first from the
-   * followers, if these lead them ({@code observerMasterPort}).
+   * Returns the addresses to sync from, in order. An observer tries the followers first if {@code
+   * observerMasterPort} is set; the leader comes last.
    *
-   * @param turn which of them comes first
+   * @param turn rotates the list of followers
    */
   List<InetSocketAddress> leadersFor(long leader, int observerMasterPort, int turn) {
     List<InetSocketAddress> addresses = new ArrayList<>();
@@ -94,21 +102,26 @@ final class MemberRoster {
     return addresses;
   }
 
-  /** Why a learner may not come, or null: any server may that is perhaps about to join. */
+  /**
+   * Returns the reason to reject a learner, or null. With reconfig enabled, unknown servers are
+   * accepted because they may be about to join.
+   */
   @Nullable String objectionTo(long id) {
     if (id == serverId) {
-      return "it has this server's own number, " + id + " (expected: a myid of its own for each)";
+      return "the learner's myid duplicates this server's ID "
+          + id
+          + "; give each server a unique myid";
     }
     return roster.isChangeable() || roster.active().find(id) != null
         ? null
-        : "server " + id + " is not in the configuration";
+        : "server " + id + " is not in the ensemble config";
   }
 
   /**
-   * Another server has told its configuration while this one looks for a leader (ZOOKEEPER-107).
+   * Parses the config in an election notification (ZOOKEEPER-107).
    *
-   * @param text null from 3.4
-   * @return the configuration, if it is a newer one
+   * @param text the config, null from a 3.4 server
+   * @return the config if it is valid and newer than the active one, otherwise null
    */
   @Nullable Membership newer(@Nullable String text) {
     if (!roster.isChangeable() || text == null || text.isEmpty() || text.equals(known())) {
@@ -122,27 +135,27 @@ final class MemberRoster {
       if (theirs.canDecide()) {
         return theirs;
       }
-      refuse(text, "nobody decides in it");
+      refuse(text, "no quorum is possible with these voters");
     } catch (ConfigException e) {
       refuse(text, String.valueOf(e.getMessage()));
     }
     return null;
   }
 
-  /** Votes are sent again and again: of one text there is one line. */
+  /** Logs a rejected config once, although notifications repeat it. */
   private void refuse(String text, String why) {
     if (!text.equals(refused)) {
       refused = text;
-      log.warn("the configuration of another server is not taken, {}", why);
+      log.warn("Ignoring an invalid ensemble config in an election notification: {}", why);
     }
   }
 
-  /** The configuration in force as others are told it. */
+  /** Returns the text of the active config, as sent to other servers. */
   String known() {
     return roster.active().text();
   }
 
-  /** Begins a step that keeps a configuration; it is on the disk before the next step. */
+  /** Starts a step that persists a config. The next step runs once the config is durable. */
   void begin(Step step, Runnable next) {
     electionAddresses.know(roster.active(), roster.lastSeen());
     if (step instanceof Step.KeepProposal proposal) {
@@ -150,7 +163,7 @@ final class MemberRoster {
     } else if (step instanceof Step.Activate activation) {
       Membership active = activation.active();
       log.info(
-          "configuration in force version={} servers={}",
+          "Activated ensemble config version={} servers={}",
           Zxid.hex(active.version()),
           active.servers().stream().map(ServerLine::id).toList());
       ServerLine own = active.find(serverId);

@@ -8,17 +8,18 @@ import io.castellan.server.zk.store.MembershipFiles;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member knows of its ensemble.
+ * The configuration of a quorum peer.
  *
- * @param serverId its number
- * @param roster who is in it
- * @param files where that is kept; null when nothing names a file
- * @param leading with what it leads
- * @param election where the servers vote
- * @param onAllInterfaces whether it listens for the others on all of the machine's addresses
- * @param addressTimeoutMs how long one of several addresses of a server is tried before the next
- * @param maxPacketBytes the longest packet of a leader, which may hold any transaction
- * @param maxLearnerPacketBytes the longest one of a learner, which holds a client's request at most
+ * @param serverId this server's ID
+ * @param roster the ensemble's membership
+ * @param files persists config changes; null if there is no config file
+ * @param leading the configuration of the leader role
+ * @param election the election addresses of all servers
+ * @param onAllInterfaces whether to bind the wildcard address ({@code quorumListenOnAllIPs})
+ * @param addressTimeoutMs the connect timeout for each of a server's addresses if it has several
+ * @param maxPacketBytes the size limit for packets from a leader, which may carry any transaction
+ * @param maxLearnerPacketBytes the size limit for packets from a learner, which carry at most one
+ *     client request
  */
 public record MemberSettings(
     long serverId,

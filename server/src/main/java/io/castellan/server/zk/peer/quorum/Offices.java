@@ -15,7 +15,7 @@ import io.castellan.server.zk.txn.SessionCheck;
 import io.castellan.server.zk.txn.TxnPlanner;
 import java.util.function.Function;
 
-/** The roles that a member takes up, each with what it works with. Owned by the ensemble lane. */
+/** Creates the leader, follower and observer roles of a quorum peer. Owned by the ensemble lane. */
 final class Offices {
   private static final int SERVER_SHIFT = 56;
 
@@ -26,7 +26,9 @@ final class Offices {
   private final Function<SessionCheck, TxnPlanner> planners;
 
   /**
-   * @param planners makes the planner of a role that leads
+   * Creates the factory.
+   *
+   * @param planners creates the leader role's planner
    */
   Offices(
       Ensemble ensemble,
@@ -55,7 +57,10 @@ final class Offices {
         lane.clock().monotonicMs());
   }
 
-  /** A local session's number begins with that of the server that knows it. */
+  /**
+   * Returns whether the session may be local to another server. A session ID starts with the ID of
+   * the server that created it.
+   */
   private boolean mayBeElsewhere(long sessionId) {
     return roles.localSessions() != LocalSessions.OFF
         && sessionId >>> SERVER_SHIFT != (settings.serverId() & 0xff);

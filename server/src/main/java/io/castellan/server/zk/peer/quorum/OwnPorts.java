@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where this server listens for the others, which its line of the configuration says: when the
- * ensemble gives it another one, the ports move, and who is connected stays. Opened by the thread
- * that starts the server, and then owned by a lane that may wait for names and ports.
+ * This server's election, quorum and observer master ports. When a reconfig changes its {@code
+ * server.N} line the ports are rebound, and existing connections stay open. Opened by the startup
+ * thread, then owned by a lane that may block on DNS lookups and binds.
  */
 final class OwnPorts {
   private static final Logger log = LoggerFactory.getLogger(OwnPorts.class);
@@ -28,15 +28,17 @@ final class OwnPorts {
   private final boolean onAllInterfaces;
   private @Nullable ServerLine latest;
 
-  /** Has one port listen at these places, and nowhere else. */
+  /** Binds one listener to exactly the given addresses. */
   @FunctionalInterface
   private interface Port {
     void listenAt(Set<InetSocketAddress> places) throws IOException;
   }
 
   /**
-   * @param observerPort where followers lead observers, 0 where only the leader does
-   * @param onAllInterfaces whether on all of the machine's addresses
+   * Creates the listeners.
+   *
+   * @param observerPort {@code observerMasterPort}, or 0 if only the leader accepts observers
+   * @param onAllInterfaces whether to bind the wildcard address
    */
   OwnPorts(ElectionPort election, PeerPort quorum, int observerPort, boolean onAllInterfaces) {
     this.election = election;
@@ -46,13 +48,14 @@ final class OwnPorts {
   }
 
   /**
-   * Opens them.
+   * Binds all ports.
    *
    * @param retries see {@link ElectionPort#open}
-   * @throws IOException when one cannot be had
+   * @throws IOException if a port cannot be bound
    */
   void open(ServerLine own, int retries) throws IOException {
-    election.open(places(own, Address::electionPort), retries); // waits for names not known yet
+    // first, because it retries until the host name resolves
+    election.open(places(own, Address::electionPort), retries);
     quorum.listenAt(places(own, Address::quorumPort));
     quorum.listenForObserversAt(placesForObservers(own));
   }
@@ -61,15 +64,16 @@ final class OwnPorts {
     return Places.toListen(own, port, onAllInterfaces);
   }
 
-  /** Who observes leads nobody. */
+  /** Returns no addresses for an observer, which cannot be an observer master. */
   private Set<InetSocketAddress> placesForObservers(ServerLine own) {
     return observerPort > 0 && !own.observer() ? places(own, address -> observerPort) : Set.of();
   }
 
   /**
-   * Follows the configuration. On the lane.
+   * Rebinds the ports to a new server line.
    *
-   * @param lane tries again what cannot be had yet, until it can or there is another line
+   * @param lane the calling lane, which retries failed binds until they succeed or the line changes
+   *     again
    */
   void moveTo(ServerLine own, Lane lane) {
     latest = own;
@@ -93,7 +97,9 @@ final class OwnPorts {
       port.listenAt(places);
       return true;
     } catch (IOException e) {
-      log.warn("not yet where the configuration has this server, trying again: {}", e.getMessage());
+      log.warn(
+          "Cannot bind this server's new address from the ensemble config, retrying: {}",
+          e.getMessage());
       return false;
     }
   }

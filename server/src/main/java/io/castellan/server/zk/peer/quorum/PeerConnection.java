@@ -33,32 +33,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection between a learner and a leader. Reading belongs to its event loop; what is to be
- * sent collects on the ensemble lane, which hands it over once it has drained its queue.
+ * A Zab connection between a learner and a leader. Its event loop owns reading. Outgoing data
+ * accumulates on the ensemble lane, which flushes it after draining its queue.
  */
 final class PeerConnection extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(PeerConnection.class);
 
-  /** The longest thing that a stranger may say: an introduction is less than fifty bytes. */
+  /** The packet size limit before FOLLOWERINFO or OBSERVERINFO, which is under 50 bytes. */
   private static final int STRANGER_BYTES = 1024;
 
-  /** The longest thing that a learner says before it may have clients: nothing near this. */
+  /** The packet size limit before UPTODATE, while the learner cannot forward client requests. */
   private static final int LEARNER_BYTES = 64 * 1024;
 
   private static final int INTRODUCTION_LIMIT_MS = 10_000;
 
-  /** Packets up to this length are put together: to write one by itself costs more than a copy. */
+  /** Packets up to this size are coalesced, because a copy is cheaper than a separate write. */
   private static final int SHORT_BYTES = 4096;
 
   private static final int TOGETHER_BYTES = 64 * 1024;
 
   /**
-   * How much may wait for a learner that is still getting its history, which may take hours: an
-   * eighth of the memory that there is for buffers.
+   * The limit on data queued for a learner whose sync, which may take hours, is in progress: one
+   * eighth of the direct memory.
    */
   static final long MOST_WAITING_BYTES = PlatformDependent.maxDirectMemory() / 8;
 
-  /** Stands behind the last part of a learner's history. */
+  /** Marks the end of a learner's sync data in the outgoing queue. */
   private static final Object HISTORY_END = new Object();
 
   private final long id;
@@ -73,10 +73,16 @@ final class PeerConnection extends ByteToMessageDecoder {
   private boolean historyWritten;
   private long waitingBytes;
 
-  /** Whether a learner may have clients, whose requests are long. Set by the lane. */
+  /**
+   * Whether full-size packets, such as forwarded client requests, are allowed. Set by the ensemble
+   * lane.
+   */
   private volatile boolean upToDate;
 
-  /** Whether parts of long messages have come, or of a history gone. Reset by the lane. */
+  /**
+   * Whether part of a large message was received or sync data was written. Reset by the ensemble
+   * lane.
+   */
   private volatile boolean moved;
 
   private final ChannelProgressiveFutureListener onWritten =
@@ -96,44 +102,46 @@ final class PeerConnection extends ByteToMessageDecoder {
 
   private List<PeerMessage> burst = new ArrayList<>();
 
-  /** Owned by the ensemble lane: buffers, and states that are sent in chunks. */
+  /** Buffers and chunked inputs waiting for the next flush. Owned by the ensemble lane. */
   private List<Object> outgoing = new ArrayList<>();
 
-  /** The last of them, while more fits into it. */
+  /** The last outgoing buffer, while more small packets fit into it. */
   private @Nullable ByteBuf together;
 
-  /** Owned by the ensemble lane, as all that is counted. */
+  /** This field and the following statistics are owned by the ensemble lane. */
   private long establishedMs;
 
-  private String name = "somebody";
+  private String name = "unidentified learner";
 
   private long received;
   private long sent;
   private long requests;
   private long lastZxid;
 
-  /** Who is at the other end. */
+  /** The direction and port of a connection. */
   enum Kind {
-    /** The leader, which this server has called. */
+    /** Opened by this learner to its leader. */
     TO_LEADER,
-    /** Whoever has called the port of leaders. */
+    /** Accepted on the quorum port. */
     FROM_LEARNER,
-    /** Whoever has called the port where a follower leads observers. */
+    /** Accepted on the observer master port. */
     FROM_OBSERVER
   }
 
-  /** Hears of it, on the event loop. */
+  /** Receives the connection's events on its event loop. */
   interface Owner {
-    /** What one read has brought. */
+    /** Called with the messages decoded from one read. */
     void onMessages(PeerConnection connection, List<PeerMessage> messages);
 
-    /** It is gone. */
+    /** Called when the connection has closed. */
     void onClosed(PeerConnection connection);
   }
 
   /**
-   * @param id its number, which it has alone
-   * @param maxBytes the longest packet
+   * Creates the connection handler.
+   *
+   * @param id a unique connection ID
+   * @param maxBytes the packet size limit
    */
   PeerConnection(long id, Channel channel, Kind kind, TreeRules rules, int maxBytes, Owner owner) {
     this.id = id;
@@ -169,14 +177,14 @@ final class PeerConnection extends ByteToMessageDecoder {
 
   private void closeStranger() {
     if (!introduced && channel.isActive()) {
-      refuse("no introduction within " + INTRODUCTION_LIMIT_MS + " ms");
+      refuse("no FOLLOWERINFO or OBSERVERINFO within " + INTRODUCTION_LIMIT_MS + " ms");
     }
   }
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (refused) {
-      in.skipBytes(in.readableBytes()); // it was told why, once
+      in.skipBytes(in.readableBytes()); // the rejection was already logged
       return;
     }
     SnapshotIntake taking = intake;
@@ -206,7 +214,8 @@ final class PeerConnection extends ByteToMessageDecoder {
     if (message instanceof PeerMessage.Introduction) {
       introduced = true;
     } else if (!introduced) {
-      throw JuteException.of("packet type", packet.type(), "11 or 16, an introduction");
+      throw JuteException.of(
+          "packet type", packet.type(), "11 or 16, FOLLOWERINFO or OBSERVERINFO");
     }
     if (message != null) {
       burst.add(message);
@@ -246,9 +255,9 @@ final class PeerConnection extends ByteToMessageDecoder {
     if (cause instanceof DecoderException && cause.getCause() instanceof JuteException bad) {
       refuse(String.valueOf(bad.getMessage()));
     } else if (cause instanceof IOException) {
-      log.debug("peer connection lost peer={} reason={}", peer(), cause.toString());
+      log.debug("Lost a quorum connection peer={} reason={}", peer(), cause.toString());
     } else {
-      log.error("peer connection closed, unexpected peer={}", peer(), cause);
+      log.error("Closing a quorum connection after an unexpected error peer={}", peer(), cause);
     }
     context.close();
   }
@@ -258,11 +267,11 @@ final class PeerConnection extends ByteToMessageDecoder {
       return;
     }
     refused = true;
-    log.warn("peer connection closed, {} peer={}", why, peer());
+    log.warn("Closing a quorum connection: {} peer={}", why, peer());
     channel.close();
   }
 
-  /** The address of the other end, without its port. */
+  /** Returns the remote host without the port. */
   String host() {
     return channel.remoteAddress() instanceof InetSocketAddress address
         ? address.getHostString()
@@ -273,12 +282,15 @@ final class PeerConnection extends ByteToMessageDecoder {
     return String.valueOf(channel.remoteAddress());
   }
 
-  /** What the log calls the server at the other end, once it has introduced itself. On the lane. */
+  /**
+   * Returns the learner's role and ID for log messages, once it has identified itself. Called on
+   * the ensemble lane.
+   */
   String name() {
     return name;
   }
 
-  /** Something that was said here is heard by its owner now. On the lane. */
+  /** Updates the statistics for a received message. Called on the ensemble lane. */
   void onTaken(PeerMessage message) {
     received++;
     if (message instanceof PeerMessage.Introduction who) {
@@ -294,7 +306,7 @@ final class PeerConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** What was counted. On the lane; how much waits may have changed by then. */
+  /** Returns the statistics; the queue sizes are approximate. Called on the ensemble lane. */
   LearnerTraffic traffic() {
     ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
     return new LearnerTraffic(
@@ -307,7 +319,10 @@ final class PeerConnection extends ByteToMessageDecoder {
         lastZxid);
   }
 
-  /** To be sent with the next {@link #flush}. On the lane; the buffer stays the caller's. */
+  /**
+   * Queues a packet for the next {@link #flush}. The caller keeps ownership of the buffer. Called
+   * on the ensemble lane.
+   */
   void send(ByteBuf packet) {
     sent++;
     int bytes = packet.readableBytes();
@@ -329,22 +344,25 @@ final class PeerConnection extends ByteToMessageDecoder {
     outgoing.add(part);
   }
 
-  /** To be sent in chunks, before what is sent after it. On the lane. */
+  /** Queues a snapshot to be streamed ahead of later packets. Called on the ensemble lane. */
   void send(SnapshotImage image) {
     add(new SnapshotChunks(image));
   }
 
-  /** A part of the log to be sent in chunks, before what is sent after it. On the lane. */
+  /**
+   * Queues a range of the transaction log to be streamed ahead of later packets. Called on the
+   * ensemble lane.
+   */
   void sendLogged(Lane reader, LoggedHistory logs, long afterZxid, long untilZxid) {
     add(new LoggedChunks(reader, logs, channel, afterZxid, untilZxid));
   }
 
-  /** The learner has its history with what was sent so far. On the lane. */
+  /** Marks the end of the learner's sync data. Called on the ensemble lane. */
   void onHistoryEnd() {
     add(HISTORY_END);
   }
 
-  /** Hands over what is to be sent. On the lane. */
+  /** Passes the queued data to the event loop. Called on the ensemble lane. */
   void flush() {
     if (outgoing.isEmpty()) {
       return;
@@ -380,8 +398,9 @@ final class PeerConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Proposals, which are many while a learner takes long to get its history; and heartbeats, which
-   * find room in the buffers of both sides long after a learner has hung, and so tell nothing.
+   * Writes packets that follow NEWLEADER, and limits the proposals that pile up during a long sync.
+   * These writes do not count as progress, because pings fit into the socket buffers long after a
+   * learner has hung.
    */
   private void writeBehindHistory(ByteBuf packets) {
     int bytes = packets.readableBytes();
@@ -389,17 +408,20 @@ final class PeerConnection extends ByteToMessageDecoder {
     channel.write(packets).addListener(written -> waitingBytes -= bytes);
     if (waitingBytes > MOST_WAITING_BYTES) {
       refuse(
-          "bytes proposed while it gets its history: %d (expected: <= %d), more is written than it can take"
+          "%d bytes of proposals are queued behind the learner's sync, above the limit of %d; the learner cannot keep up with the write rate"
               .formatted(waitingBytes, MOST_WAITING_BYTES));
     }
   }
 
-  /** The learner at the other end has its history, and is told so next. On the lane. */
+  /** Lifts the packet size limit just before UPTODATE is sent. Called on the ensemble lane. */
   void onUpToDate() {
     upToDate = true;
   }
 
-  /** Whether something long has got on, in either direction, since the last call. On the lane. */
+  /**
+   * Returns whether a large transfer made progress in either direction since the last call. Called
+   * on the ensemble lane.
+   */
   boolean takeMoved() {
     boolean taken = moved;
     if (taken) {
@@ -408,13 +430,13 @@ final class PeerConnection extends ByteToMessageDecoder {
     return taken;
   }
 
-  /** On the lane. */
+  /** Flushes and closes the connection. Called on the ensemble lane. */
   void close() {
     flush();
     try {
       channel.eventLoop().execute(channel::close);
     } catch (RejectedExecutionException eventLoopEnded) {
-      log.debug("peer connection closed with its event loop peer={}", peer());
+      log.debug("Quorum connection was already closed by event loop shutdown peer={}", peer());
     }
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Packets of every release since 3.4 as messages. */
+/** Decodes the quorum packets of Apache ZooKeeper 3.4 and later into Zab messages. */
 final class PeerDecoding {
   private static final Logger log = LoggerFactory.getLogger(PeerDecoding.class);
   private static final byte[] NOTHING = {};
@@ -31,10 +31,10 @@ final class PeerDecoding {
   private PeerDecoding() {}
 
   /**
-   * What a learner says.
+   * Decodes a packet from a learner.
    *
-   * @return null for what may be passed over
-   * @throws JuteException if it is nothing that a learner says
+   * @return null if the packet can be ignored
+   * @throws JuteException if a learner may not send this packet
    */
   static @Nullable PeerMessage fromLearner(QuorumPacket packet, int maxLengthBytes) {
     PacketType type = typeOf(packet);
@@ -59,14 +59,14 @@ final class PeerDecoding {
           SNAP,
           LEADER_INFO,
           INFORM_AND_ACTIVATE ->
-          throw JuteException.of("packet type", type.code(), "one that a learner sends");
+          throw JuteException.of("packet type", type.code(), "a type that learners send");
     };
   }
 
   /**
-   * What a leader says; a whole state is the caller's to read.
+   * Decodes a packet from a leader. The caller must handle SNAP itself.
    *
-   * @throws JuteException if it is nothing that a leader says
+   * @throws JuteException if a leader may not send this packet
    */
   static PeerMessage fromLeader(QuorumPacket packet, int maxLengthBytes) {
     PacketType type = typeOf(packet);
@@ -93,7 +93,7 @@ final class PeerDecoding {
         yield new PeerMessage.InformAndActivate(txn(packet, data), leader);
       }
       case FOLLOWER_INFO, OBSERVER_INFO, ACK_EPOCH, ACK, REQUEST, SNAP ->
-          throw JuteException.of("packet type", type.code(), "one that a leader sends");
+          throw JuteException.of("packet type", type.code(), "a type that leaders send");
     };
   }
 
@@ -119,7 +119,9 @@ final class PeerDecoding {
     Integer protocol = who.protocolVersion();
     if (protocol == null || protocol < LearnerIntroduction.ZAB_1_0) {
       throw new JuteException(
-          "protocol version: " + protocol + " (expected: >= 0x10000, as since 3.4)");
+          "protocol version: "
+              + protocol
+              + " (expected: >= 0x10000, which ZooKeeper 3.4 and later send)");
     }
     Long configVersion = who.configVersion();
     return new PeerMessage.Introduction(
@@ -135,7 +137,7 @@ final class PeerDecoding {
     int code = data.readInt("request type");
     OpCode op = OpCode.fromCode(code);
     if (op == null) {
-      throw JuteException.of("request type", code, "that of a write");
+      throw JuteException.of("request type", code, "a write opcode");
     }
     if (op == OpCode.SYNC) {
       return new PeerMessage.SyncRequest(sessionId, cxid);
@@ -149,13 +151,16 @@ final class PeerDecoding {
             packet.authInfo() == null ? List.of() : packet.authInfo()));
   }
 
-  /** One that cannot be read is its client's fault, and no reason to part with the learner. */
+  /**
+   * Decodes a request body. A malformed body is the client's fault and does not close the learner's
+   * connection.
+   */
   private static Object body(OpCode op, long sessionId, QuorumPacket packet, JuteReader data) {
     try {
       return RequestBodies.read(op, data);
     } catch (JuteException e) {
       log.warn(
-          "undecodable request of a learner's client, {} op={} session=0x{}",
+          "Cannot decode a client request forwarded by a learner: {} op={} session=0x{}",
           e.getMessage(),
           op,
           Long.toHexString(sessionId));
@@ -176,7 +181,7 @@ final class PeerDecoding {
   private static LoggedTxn txn(QuorumPacket packet, JuteReader data) {
     LoggedTxn txn = LoggedTxn.read(data);
     if (txn.zxid() != packet.zxid()) {
-      throw JuteException.of("zxid of the packet", packet.zxid(), Long.toString(txn.zxid()));
+      throw JuteException.of("packet zxid", packet.zxid(), Long.toString(txn.zxid()));
     }
     return txn;
   }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Messages between learners and leaders as the packets that every release understands. */
+/** Encodes Zab messages as quorum packets that every Apache ZooKeeper release understands. */
 final class PeerEncoding {
   private static final int NO_LENGTH = -1;
   private static final long NO_ZXID = -1;
@@ -25,7 +25,7 @@ final class PeerEncoding {
     this.writer = new JuteWriter(out);
   }
 
-  /** Writes a message; of a whole state only the packet that announces it. */
+  /** Writes a message. For SNAP it writes only the packet that precedes the snapshot data. */
   static void write(PeerMessage message, ByteBuf out) {
     new PeerEncoding(out).write(message);
   }
@@ -85,7 +85,7 @@ final class PeerEncoding {
     }
   }
 
-  /** What is said before the broadcast. */
+  /** Writes a message of the discovery or synchronization phase. */
   private void writeEarly(PeerMessage message) {
     if (message instanceof PeerMessage.Introduction introduction) {
       packet(
@@ -120,7 +120,7 @@ final class PeerEncoding {
       packet(PacketType.UP_TO_DATE, NO_ZXID, null);
     } else {
       throw new IllegalStateException(
-          "message: " + message.getClass() + " (expected: a known one)");
+          "Cannot encode message " + message.getClass() + ": unknown type");
     }
   }
 

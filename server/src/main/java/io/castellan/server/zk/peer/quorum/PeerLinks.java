@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connections of a member to its leader or its learners. Owned by the ensemble lane. */
+/**
+ * Manages a quorum peer's connection to its leader, or the connections from its learners. Owned by
+ * the ensemble lane.
+ */
 final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
 
@@ -37,7 +40,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
   private final LeaderDial dial;
   private final Map<Long, PeerConnection> learners = new LinkedHashMap<>();
 
-  /** What learners have said who wait for the end of the election: who they are, and no more. */
+  /** The first packet of each learner that is waiting for the local election to finish. */
   private final Map<Long, PeerMessage> held = new LinkedHashMap<>();
 
   private final List<PeerConnection> dirty = new ArrayList<>();
@@ -46,18 +49,18 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
   private Listening listening = Listening.HOLDING;
   private boolean leadsObservers;
 
-  /** Packets that are not to be sent yet, in order. */
+  /** Proposal packets held for batching, in order. */
   private final List<Waiting> waiting = new ArrayList<>();
 
   private record Waiting(ByteBuf packet, List<PeerConnection> receivers) {}
 
-  /** What becomes of learners. */
+  /** How incoming learner connections are treated. */
   enum Listening {
-    /** They wait until the election is over. */
+    /** Learners wait until the election finishes. */
     HOLDING,
-    /** They are let in. */
+    /** Learners are passed to the leader role. */
     SERVING,
-    /** They are sent away: another server leads. */
+    /** Learners are disconnected because another server is the leader. */
     REFUSING
   }
 
@@ -83,7 +86,6 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
             lane, port::dial, roles.connectPauseMs(), settings.addressTimeoutMs(), limitMs);
   }
 
-  /** Where learners come to. */
   PeerPort port() {
     return port;
   }
@@ -99,12 +101,12 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     }
   }
 
-  /** From now on observers are let in, or sent away, that come to the port for them. */
+  /** Sets whether connections to the observer master port are accepted. */
   void letObserversIn(boolean letIn) {
     leadsObservers = letIn;
   }
 
-  /** Connects to a leader, at whichever of its addresses answers first. */
+  /** Connects to the first of the leader's addresses that is reachable. */
   void dial(List<InetSocketAddress> addresses, Runnable connected, Runnable failed) {
     dial.dial(
         addresses,
@@ -115,7 +117,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
         failed);
   }
 
-  /** Tells of those with whom long messages are under way, and got on since the last call. */
+  /** Reports each connection on which a large transfer made progress since the last call. */
   void tellMoved(LongConsumer moved) {
     if (leader != null && leader.takeMoved()) {
       moved.accept(Role.LEADER);
@@ -127,10 +129,10 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     }
   }
 
-  /** What the log calls the server at the other end. */
+  /** Returns a learner's role and ID for log messages. */
   String nameOf(long id) {
     PeerConnection connection = learners.get(id);
-    return connection == null ? "a learner that is gone" : connection.name();
+    return connection == null ? "disconnected learner" : connection.name();
   }
 
   String addressOf(long id) {
@@ -138,28 +140,28 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     return connection == null ? "" : connection.peer();
   }
 
-  /** What has gone to a learner and come from it; null when it is not there. */
+  /** Returns the statistics of a learner's connection, or null if it is closed. */
   @Nullable LearnerTraffic trafficWith(long id) {
     PeerConnection connection = learners.get(id);
     return connection == null ? null : connection.traffic();
   }
 
-  /** The address that was dialed for the last connection to a leader or an observer master. */
+  /** Returns the address used for the last connection to a leader or an observer master. */
   @Nullable InetSocketAddress dialedAddress() {
     return dial.connectedAddress();
   }
 
-  /** Where the leader is, as {@code /address:port}; empty when there is none. */
+  /** Returns the leader's address as {@code /address:port}, or an empty string if there is none. */
   String leaderAddress() {
     PeerConnection connection = leader;
     return connection == null ? "" : connection.peer();
   }
 
   /**
-   * Sends a message.
+   * Queues a message.
    *
-   * @param waits whether only with a {@link #flush} of all
-   * @return the length of its packet, 0 when none of them is there
+   * @param waits whether to hold it until a full {@link #flush}
+   * @return the packet size, or 0 if no recipient is connected
    */
   int send(List<Long> to, PeerMessage message, boolean waits) {
     List<PeerConnection> receivers = new ArrayList<>(to.size());
@@ -175,7 +177,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     if (receivers.isEmpty()) {
       return 0;
     }
-    // Encoded once for all of them, who share the bytes.
+    // Encode once and share the bytes among all recipients.
     ByteBuf packet = PooledByteBufAllocator.DEFAULT.buffer();
     PeerEncoding.write(message, packet);
     int bytes = packet.readableBytes();
@@ -196,7 +198,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     return bytes;
   }
 
-  /** Sends a learner a part of the log, which a lane reads meanwhile. */
+  /** Streams a range of the transaction log to a learner, reading it on the given lane. */
   void sendLogged(Step.SendLogged part, Lane reader, LoggedHistory logs) {
     PeerConnection connection = learners.get(part.connection());
     if (connection != null) {
@@ -206,9 +208,9 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
   }
 
   /**
-   * Sends what has collected.
+   * Sends the queued packets.
    *
-   * @param all also what was to wait
+   * @param all whether to include packets held for batching
    */
   void flush(boolean all) {
     if (all) {
@@ -227,12 +229,12 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     dirty.clear();
   }
 
-  /** Runs a task after a while, where peers are heard. For any thread. */
+  /** Runs a task on an event loop after a delay. May be called from any thread. */
   void later(long nanos, Runnable task) {
     try {
       transport.eventLoops().schedule(task, nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException eventLoopEnded) {
-      log.debug("nothing is sent any more, the event loop has ended");
+      log.debug("Skipping a delayed quorum flush because the event loop has shut down");
     }
   }
 
@@ -246,7 +248,8 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
 
   void closeAll() {
     dial.cancel();
-    flush(true); // the log here has what waits, so the others should too
+    // the held proposals are logged locally, so the learners should get them too
+    flush(true);
     leadsObservers = false;
     List.copyOf(learners.keySet()).forEach(this::close);
     PeerConnection open = leader;
@@ -256,7 +259,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     }
   }
 
-  // From event loops.
+  // Callbacks from the event loops.
 
   @Override
   public void onMessages(PeerConnection connection, List<PeerMessage> messages) {
@@ -282,7 +285,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
       }
       connection.onTaken(message);
       if (!learners.containsKey(id)) {
-        return; // it was sent away
+        return; // the learner was already dropped
       }
       switch (listening(connection)) {
         case SERVING -> member.onMessage(id, message);
@@ -292,16 +295,23 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     }
   }
 
-  /** A learner that has said who it is waits for an answer; a stranger would fill the memory. */
+  /**
+   * Holds a learner's first packet. A real learner then waits for LEADERINFO, so a second packet
+   * closes the connection instead of consuming memory.
+   */
   private void hold(PeerConnection connection, PeerMessage message) {
     if (held.putIfAbsent(connection.id(), message) != null) {
-      log.warn("learner dropped, it does not wait for an answer peer={}", connection.peer());
+      log.warn(
+          "Disconnecting a learner that sent further packets without waiting for LEADERINFO"
+              + " peer={}",
+          connection.peer());
       close(connection.id());
     }
   }
 
   /**
-   * Who has a transaction on stable storage has all before it: of many in a row the last counts.
+   * Returns whether an ACK can be skipped because the next ACK covers it. ACKs of proposals are
+   * cumulative.
    */
   private static boolean isSaidAgain(PeerMessage message, PeerMessage next) {
     return message instanceof PeerMessage.Ack ack
@@ -325,7 +335,7 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
     }
     String objection = roster.objectionTo(serverId);
     if (objection != null) {
-      log.warn("learner refused, {} peer={}", objection, connection.peer());
+      log.warn("Rejected a learner connection: {} peer={}", objection, connection.peer());
       connection.close();
       return false;
     }
@@ -342,11 +352,11 @@ final class PeerLinks implements PeerConnection.Owner, AutoCloseable {
         () -> {
           if (connection == leader) {
             leader = null;
-            log.debug("the connection to the leader is lost peer={}", connection.peer());
+            log.debug("Lost the connection to the leader peer={}", connection.peer());
             member.onClosed(Role.LEADER);
           } else if (learners.remove(connection.id()) != null) {
             held.remove(connection.id());
-            log.info("{} is gone peer={}", connection.name(), connection.peer());
+            log.info("Learner disconnected: {} peer={}", connection.name(), connection.peer());
             member.onClosed(connection.id());
           }
         });

@@ -20,14 +20,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes connections between learners and leaders, of both directions. For any thread. */
+/** Accepts connections from learners and opens connections to leaders. Thread-safe. */
 final class PeerPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeerPort.class);
 
   /**
-   * How much the system takes for a learner beyond what the network is carrying. It would take
-   * megabytes, and a learner behind a slow network would seem to hang while it gets the last of its
-   * history.
+   * Limits the unsent data in the kernel's socket buffer (TCP_NOTSENT_LOWAT). Otherwise it would
+   * hold megabytes, and a learner on a slow network would appear to hang at the end of its sync.
    */
   private static final long UNSENT_BYTES = 256 * 1024;
 
@@ -41,8 +40,10 @@ final class PeerPort implements AutoCloseable {
   private final MovingListener observerPort;
 
   /**
-   * @param maxBytes the longest packet of a leader
-   * @param maxLearnerBytes the longest one of a learner
+   * Creates the port.
+   *
+   * @param maxBytes the size limit for packets from a leader
+   * @param maxLearnerBytes the size limit for packets from a learner
    */
   PeerPort(
       Transport transport,
@@ -71,15 +72,15 @@ final class PeerPort implements AutoCloseable {
   }
 
   /**
-   * Listens for learners at these places, and nowhere else. By one thread that may wait.
+   * Binds the quorum port to exactly these addresses. Called by a single thread that may block.
    *
-   * @throws IOException when one of them cannot be had
+   * @throws IOException if an address cannot be bound
    */
   void listenAt(Set<InetSocketAddress> places) throws IOException {
     port.listenAt(places);
   }
 
-  /** The same for the second port, where a follower leads observers. */
+  /** Binds the observer master port to exactly these addresses. */
   void listenForObserversAt(Set<InetSocketAddress> places) throws IOException {
     observerPort.listenAt(places);
   }
@@ -89,7 +90,7 @@ final class PeerPort implements AutoCloseable {
     PeerConnection connection =
         new PeerConnection(numbers.incrementAndGet(), channel, kind, rules, longest, owner);
     if (kind != PeerConnection.Kind.TO_LEADER) {
-      // Elsewhere than on Linux it is not known, and does nothing.
+      // This option has no effect on platforms other than Linux.
       channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES);
     }
     channel.pipeline().addLast(new ChunkedWriteHandler(), connection);
@@ -98,7 +99,7 @@ final class PeerPort implements AutoCloseable {
   /**
    * Connects to a leader.
    *
-   * @param connected told, on the event loop, of the connection, or of null when there is none
+   * @param connected receives the connection, or null on failure, on the event loop
    */
   void dial(InetSocketAddress leader, int timeoutMs, Consumer<@Nullable PeerConnection> connected) {
     new Bootstrap()
@@ -120,7 +121,7 @@ final class PeerPort implements AutoCloseable {
         .addListener(
             (ChannelFuture dialed) -> {
               if (!dialed.isSuccess()) {
-                log.info("leader cannot be reached yet: {}", dialed.cause().getMessage());
+                log.info("Cannot connect to the leader yet: {}", dialed.cause().getMessage());
               }
               connected.accept(
                   dialed.isSuccess()

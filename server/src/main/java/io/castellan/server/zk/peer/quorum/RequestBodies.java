@@ -17,7 +17,10 @@ import io.castellan.zk.protocol.message.Reconfig;
 import io.castellan.zk.protocol.message.SetAcl;
 import io.castellan.zk.protocol.message.SetData;
 
-/** The bodies of requests that learners hand on to their leader: those of the client, unchanged. */
+/**
+ * Encodes and decodes the bodies of the write requests that learners forward to the leader, in the
+ * client's own format.
+ */
 final class RequestBodies {
   private RequestBodies() {}
 
@@ -54,7 +57,7 @@ final class RequestBodies {
           ADD_WATCH,
           WHO_AM_I,
           ERROR ->
-          throw JuteException.of("request type", op.code(), "that of a write");
+          throw JuteException.of("request type", op.code(), "a write opcode");
     };
   }
 
@@ -82,7 +85,8 @@ final class RequestBodies {
     } else if (body instanceof Unreadable unreadable) {
       writer.buffer().writeBytes(unreadable.bytes());
     } else if (body != NoBody.INSTANCE) {
-      throw new IllegalStateException("request body: " + body.getClass() + " (expected: a write)");
+      throw new IllegalStateException(
+          "Cannot forward request body " + body.getClass() + ": not a write request");
     }
   }
 }

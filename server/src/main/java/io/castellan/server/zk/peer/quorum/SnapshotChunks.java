@@ -15,9 +15,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole state on its way to a learner, a chunk whenever the socket has room: as in a snapshot
- * file, without what stands around it there, and with a signature at the end. Owned by the
- * connection's event loop; the state does not change.
+ * Streams a snapshot to a learner, one chunk whenever the socket is writable. The format is that of
+ * a snapshot file without its header and checksums, followed by a signature. Owned by the
+ * connection's event loop; the image is immutable.
  */
 final class SnapshotChunks implements ChunkedInput<ByteBuf> {
   private static final int CHUNK_BYTES = 1 << 16;
@@ -45,10 +45,10 @@ final class SnapshotChunks implements ChunkedInput<ByteBuf> {
     ended = true;
   }
 
-  /** The older form of the next one, which the interface still has. */
+  /** Deprecated overload that the interface still requires. */
   @Override
   @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // callers are Netty's
+  @SuppressWarnings("InlineMeSuggester") // only Netty calls it
   public @Nullable ByteBuf readChunk(ChannelHandlerContext context) {
     return readChunk(context.alloc());
   }
@@ -113,7 +113,7 @@ final class SnapshotChunks implements ChunkedInput<ByteBuf> {
     return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }
 
-  /** Unknown: it is not written out before it is sent. */
+  /** Returns -1, because the snapshot is serialized while it is sent. */
   @Override
   public long length() {
     return -1;

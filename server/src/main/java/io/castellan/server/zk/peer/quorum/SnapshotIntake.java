@@ -15,9 +15,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's whole state as it arrives: sessions, access control lists, nodes, and a signature at
- * the end. It has no length, so it is taken piece by piece, each once it is whole; what was taken
- * of one that breaks off is forgotten with it. Owned by the connection's event loop.
+ * Decodes the snapshot that follows a SNAP packet: sessions, ACLs, nodes and a signature. The
+ * stream has no length prefix, so each record is decoded once it has fully arrived. An incomplete
+ * snapshot is discarded with the decoder. Owned by the connection's event loop.
  */
 final class SnapshotIntake {
   private static final String SIGNATURE = "BenWasHere";
@@ -43,7 +43,6 @@ final class SnapshotIntake {
     DONE
   }
 
-  /** The state at a zxid. */
   SnapshotIntake(long zxid, TreeRules rules, int maxLengthBytes) {
     this.zxid = zxid;
     this.maxLengthBytes = maxLengthBytes;
@@ -53,15 +52,15 @@ final class SnapshotIntake {
   }
 
   /**
-   * Takes what is there.
+   * Decodes all complete records in the buffer.
    *
-   * @return the state once all of it is there, null before
-   * @throws JuteException if these are not the bytes of a state
+   * @return the snapshot once it is complete, otherwise null
+   * @throws JuteException if the data is not a valid snapshot
    */
   @Nullable SnapshotImage take(ByteBuf in) {
     JuteReader reader = new JuteReader(in, maxLengthBytes);
     while (part != Part.DONE && takePiece(in, reader)) {
-      // and the next
+      // each call decodes one record
     }
     if (part != Part.DONE) {
       return null;
@@ -151,7 +150,7 @@ final class SnapshotIntake {
     long aclId = reader.readLong("acl id");
     List<Acl> acl = acls.get(aclId);
     if (acl == null) {
-      throw JuteException.of("acl id of " + path, aclId, "an id of the table");
+      throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
     }
     try {
       tree.loadNode(path, data, acl, StatPersisted.read(reader));
@@ -178,7 +177,9 @@ final class SnapshotIntake {
     return in.getInt(at) == END.length() && in.getByte(at + Integer.BYTES) == END.charAt(0);
   }
 
-  /** Where the value ends whose length is at a position, -1 if not all of it is there. */
+  /**
+   * Returns the end of the length-prefixed value at a position, or -1 if it has not fully arrived.
+   */
   private int behindLength(ByteBuf in, int at) {
     if (in.writerIndex() < at + Integer.BYTES) {
       return -1;

@@ -10,7 +10,10 @@ import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts what servers say to each other, as stock does. Owned by the ensemble lane. */
+/**
+ * Updates Apache ZooKeeper's quorum metrics from Zab messages, and logs learner syncs. Owned by the
+ * ensemble lane.
+ */
 final class Traffic {
   private static final Logger log = LoggerFactory.getLogger(Traffic.class);
 
@@ -19,8 +22,11 @@ final class Traffic {
   private final ToIntFunction<Boolean> inFlight;
 
   /**
-   * @param names of the servers at the other ends of connections, for the log
-   * @param inFlight how many learners are getting the whole state, or else what they lack
+   * Creates the recorder.
+   *
+   * @param names maps a connection to the learner's name for log messages
+   * @param inFlight returns the number of syncs in progress: SNAP syncs for true, other syncs for
+   *     false
    */
   Traffic(QuorumMetrics metrics, LongFunction<String> names, ToIntFunction<Boolean> inFlight) {
     this.metrics = metrics;
@@ -29,8 +35,9 @@ final class Traffic {
   }
 
   /**
-   * @param to the connections
-   * @param bytes of the packet, 0 when there was nobody to send it to
+   * Records a sent message.
+   *
+   * @param bytes the packet size, or 0 if no recipient was connected
    */
   void onSent(List<Long> to, PeerMessage message, int bytes) {
     if (message instanceof PeerMessage.Proposal) {
@@ -39,21 +46,22 @@ final class Traffic {
       metrics.onCommitted();
     } else if (message instanceof PeerMessage.Diff diff) {
       metrics.onDiff(inFlight.applyAsInt(false));
-      log.info("{} is sent what it lacks up to zxid={}", name(to), Zxid.hex(diff.zxid()));
+      log.info("Sending DIFF to {} zxid={}", name(to), Zxid.hex(diff.zxid()));
     } else if (message instanceof PeerMessage.Truncate truncate) {
       metrics.onDiff(inFlight.applyAsInt(false));
-      log.info("{} is told to go back to zxid={}", name(to), Zxid.hex(truncate.zxid()));
+      log.info("Sending TRUNC to {} zxid={}", name(to), Zxid.hex(truncate.zxid()));
     } else if (message instanceof PeerMessage.WholeState whole) {
       metrics.onSnapshot(inFlight.applyAsInt(true));
-      log.info("{} is sent the whole state at zxid={}", name(to), Zxid.hex(whole.image().zxid()));
+      log.info("Sending SNAP to {} zxid={}", name(to), Zxid.hex(whole.image().zxid()));
     } else if (message instanceof PeerMessage.UpToDate) {
-      to.forEach(connection -> log.info("{} is in sync", names.apply(connection)));
+      to.forEach(
+          connection -> log.info("Sync complete, sending UPTODATE to {}", names.apply(connection)));
     } else if (message instanceof PeerMessage.Revalidated) {
       metrics.onRevalidated();
     }
   }
 
-  /** Histories go to one learner each. */
+  /** Returns the name of the single recipient of a sync message. */
   private String name(List<Long> to) {
     return names.apply(to.get(0));
   }

@@ -19,10 +19,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * A member's part in elections, its own and those of others. Owned by the ensemble lane.
+ * Connects the election state machine to the election port and timers. It also responds to other
+ * servers' elections while this server has a leader. Owned by the ensemble lane.
  *
- * <p>Whoever looks for a leader goes by the newest configuration that it hears of: while it was
- * away the others may have changed the ensemble, and then it begins anew by their rules.
+ * <p>A LOOKING server adopts any newer config that it sees in a notification and restarts its
+ * election, because the ensemble may have been reconfigured while it was away.
  */
 final class Voting implements ElectionPort.Voters {
   private final Lane lane;
@@ -41,9 +42,11 @@ final class Voting implements ElectionPort.Voters {
   private boolean silent;
 
   /**
-   * @param anew begins an election, with all that belongs to it
-   * @param elected told that there is a leader
-   * @param abandoned told that this server is one, and has lost its votes before it could lead
+   * Creates the driver.
+   *
+   * @param anew restarts the election
+   * @param elected receives the election result
+   * @param abandoned runs if this server was elected but lost its votes before it was established
    */
   Voting(
       Ensemble ensemble,
@@ -80,7 +83,6 @@ final class Voting implements ElectionPort.Voters {
         roster.known());
   }
 
-  /** Where votes come to. */
   ElectionPort port() {
     return port;
   }
@@ -89,38 +91,41 @@ final class Voting implements ElectionPort.Voters {
     return election.state() == PeerState.LOOKING;
   }
 
-  /** The server that was elected; while there is none, the one that this server votes for. */
+  /** Returns the elected leader, or this server's current vote during an election. */
   long leader() {
     return election.vote().leader();
   }
 
-  /** The epoch whose history a server has, as it has said when it looked; -1 if it has not. */
+  /** Returns the currentEpoch that a server reported in an election, or -1 if it is unknown. */
   long historyEpoch(long serverId) {
     return election.historyEpoch(serverId);
   }
 
-  /** Whether a server has looked for a leader since, as voters do before they come to one. */
+  /**
+   * Returns whether a server was LOOKING at or after {@code sinceMs}, as a voter is before it
+   * connects to a leader.
+   */
   boolean hasLooked(long serverId, long sinceMs) {
     return election.hasLooked(serverId, sinceMs);
   }
 
-  /** Begins an election. */
+  /** Starts an election. */
   void look() {
     begun = true;
     carryOut(election.look(candidacy(), nowMs()));
   }
 
-  /** Takes a leader without an election: the one before has named it. */
+  /** Accepts the leader that a reconfig designated, without an election. */
   void appoint(long leader) {
     carryOut(election.appoint(candidacy(), leader));
   }
 
-  /** The leader is established in an epoch, which others are told from now on. */
+  /** Records the established leader's epoch for later notifications. */
   void onEpochEstablished(long epoch) {
     election.onEpochEstablished(epoch);
   }
 
-  /** The ensemble has changed. */
+  /** Updates the election after a config change. */
   void onReconfigured() {
     election.onReconfigured(settings.roster().electorate(), roster.known());
   }
@@ -128,7 +133,7 @@ final class Voting implements ElectionPort.Voters {
   @Override
   public void onMessage(long from, ElectionMessage message) {
     if (!begun) {
-      return; // the port is open a moment before, and whoever looks says it again
+      return; // the port opens just before the first election, and LOOKING servers resend
     }
     if (isLooking() && !adopting) {
       Membership newer = roster.newer(message.config());
@@ -165,7 +170,7 @@ final class Voting implements ElectionPort.Voters {
 
   private void carryOut(ElectionStep step, BiConsumer<Long, ElectionMessage> sender) {
     if (silent || adopting) {
-      return; // what comes meanwhile is said again to whoever looks anew
+      return; // the other servers resend their votes once the election restarts
     }
     step.ballots().forEach(ballot -> sender.accept(ballot.to(), ballot.message()));
     ElectionResult result = step.result();
@@ -186,13 +191,13 @@ final class Voting implements ElectionPort.Voters {
     return lane.clock().monotonicMs();
   }
 
-  /** Votes no more, and calls nobody. On the lane. */
+  /** Stops voting and opening connections. Called on the ensemble lane. */
   void fallSilent() {
     silent = true;
     port.fallSilent();
   }
 
-  /** Closes the port. For any thread. */
+  /** Closes the election port. May be called from any thread. */
   void close() {
     port.close();
   }

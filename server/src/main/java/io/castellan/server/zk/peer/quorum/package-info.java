@@ -1,15 +1,15 @@
 /**
- * This server as a member of an ensemble: who elects, leads or follows, over which connections, and
- * what becomes of its clients and its files when that changes.
+ * This server as a quorum peer: its elections, its leader and learner connections, and what happens
+ * to its clients and files when its role changes.
  *
- * <p>{@link io.castellan.server.zk.peer.quorum.Member} is the shell of the cores in {@code
- * zk.ensemble}: it tells them what has come and what time it is, and carries out their steps, those
- * on the disk by the lanes of the log and of the snapshots.
+ * <p>{@link io.castellan.server.zk.peer.quorum.Member} drives the Zab and election state machines.
+ * It feeds them messages and the time and executes their steps, using the transaction log and
+ * snapshot lanes for disk steps.
  *
- * <p>What looks wrong and is right: the port for learners is open on every member, whether it leads
- * or not, and holds what a learner says first until this server's own election is over. A learner
- * often knows a moment earlier than its leader who leads; where the port opens with the office, as
- * on a stock server, it finds it closed and loses a tenth of a second, or a whole one.
+ * <p>Surprising decision: every member keeps its quorum port open, whether or not it leads, and
+ * holds a learner's first packet until its own election ends. A learner often learns the result
+ * just before the leader does. Apache ZooKeeper opens the port only on becoming leader, so such a
+ * learner is refused and has to wait before it retries.
  */
 @NullMarked
 package io.castellan.server.zk.peer.quorum;

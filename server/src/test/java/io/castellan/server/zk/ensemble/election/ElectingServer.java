@@ -15,16 +15,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server that does nothing but elect and be loyal: a follower greets its leader, a leader
- * answers, and whoever misses the other, or a quorum, looks again. What a leader with a quorum
- * writes is a zxid that grows, and its followers copy it.
+ * A simulated server that only runs elections and heartbeats. A follower pings its leader, the
+ * leader responds, and a server that loses its leader or its quorum starts a new election. A leader
+ * with a quorum advances a zxid, which its followers copy.
  */
 final class ElectingServer implements Host.Program {
   private static final long GREET_MS = 100;
   private static final long PATIENCE_MS = 1000;
   private static final int EPOCH_SHIFT = 32;
 
-  /** So that what is lost is sent again before a test loses its patience. */
+  /** A low resend limit, so that lost notifications are resent before a test times out. */
   private static final ElectionTimes TIMES = new ElectionTimes(200, 200, 2000);
 
   private final Simulation simulation;
@@ -41,16 +41,16 @@ final class ElectingServer implements Host.Program {
   private boolean established;
   private int term;
 
-  /** What servers say to one another. */
+  /** A message between simulated servers. */
   sealed interface Message permits Notice, Greeting, Answer {}
 
-  /** A message of the election. */
+  /** An election notification. */
   record Notice(ElectionMessage message) implements Message {}
 
-  /** A follower is there. */
+  /** A learner's heartbeat. */
   record Greeting() implements Message {}
 
-  /** The leader has a quorum, and is that far. */
+  /** An established leader's response, with its epoch and last zxid. */
   record Answer(long epoch, long zxid) implements Message {}
 
   ElectingServer(
@@ -70,7 +70,7 @@ final class ElectingServer implements Host.Program {
     save(0, 0);
   }
 
-  /** What its disk holds. */
+  /** Persists the server's epoch and last zxid. */
   void save(long epoch, long zxid) {
     disk.writeForced("epoch", Long.toString(epoch));
     disk.writeForced("zxid", Long.toString(zxid));
@@ -80,17 +80,17 @@ final class ElectingServer implements Host.Program {
     return observer;
   }
 
-  /** Its election, null while it is down. */
+  /** Returns the election state machine, or null while the server is down. */
   @Nullable Election election() {
     return election;
   }
 
-  /** Whether it leads and a quorum follows. */
+  /** Returns whether this server is the leader and a quorum follows it. */
   boolean isEstablished() {
     return established;
   }
 
-  /** The server that it follows or is, -1 while it looks or is down. */
+  /** Returns the leader's ID, or -1 while this server is LOOKING or down. */
   long leader() {
     return election == null || election.state() == PeerState.LOOKING
         ? -1
@@ -196,7 +196,7 @@ final class ElectingServer implements Host.Program {
     host.after(GREET_MS, () -> stayLoyal(current, begun));
   }
 
-  /** Looks who follows, and begins an epoch when a quorum does for the first time. */
+  /** Checks which followers are alive, and starts a new epoch when they first form a quorum. */
   private void lead(Election current) {
     Set<Long> followers = new HashSet<>(Set.of((long) host.id()));
     greetedAtMs.forEach(

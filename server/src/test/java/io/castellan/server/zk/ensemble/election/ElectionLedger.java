@@ -8,18 +8,18 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** What an observer of the whole world has written down, for invariants to look at. */
+/** Records the votes and results of all simulated servers for the invariants to check. */
 final class ElectionLedger {
-  /** What each server was when it last began to look. */
+  /** The state with which each server entered its latest election. */
   final Map<Integer, Candidacy> candidacies = new HashMap<>();
 
-  /** What any server has ever been. */
+  /** Every (server, zxid, epoch) with which a server has entered an election. */
   final Set<Vote> real = new HashSet<>();
 
   private final Map<Claim, Set<Long>> supporters = new HashMap<>();
   int resultCount;
 
-  /** Somebody's leadership, as of a round. */
+  /** A proposed leader in one round. */
   private record Claim(long round, long leader) {}
 
   void onLook(int server, Candidacy candidacy) {
@@ -32,13 +32,13 @@ final class ElectionLedger {
     supporters.computeIfAbsent(claim, c -> new HashSet<>()).add((long) server);
   }
 
-  /** Nobody leads or follows unless a quorum has voted for that leader in that round. */
+  /** Checks that a quorum voted for the elected leader in that round. */
   void onResult(int server, ElectionResult result, Electorate electorate) {
     resultCount++;
     Claim claim = new Claim(result.round(), result.vote().leader());
     Set<Long> by = supporters.getOrDefault(claim, Set.of());
     assertTrue(
         electorate.isQuorum(by),
-        () -> "server " + server + " " + result + " with the votes of " + by + " only");
+        () -> "server " + server + " " + result + " lacks a quorum, supported by " + by + " only");
   }
 }

@@ -29,7 +29,7 @@ class ElectionSimulationTest {
 
   @ParameterizedTest
   @CsvSource({"3, 0", "5, 0", "3, 2", "5, 1"})
-  void agreesOnALeaderHoweverBadTheTimesWere(int voters, int observers) {
+  void electsStableLeaderAfterRandomFaults(int voters, int observers) {
     int results = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(voters), observers);
@@ -42,15 +42,21 @@ class ElectionSimulationTest {
       nemesis.end();
       long leader = world.awaitLeader();
       world.simulation.runFor(QUIET_MS);
-      assertEquals(leader, world.awaitLeader(), "it stays, seed " + seed);
+      assertEquals(
+          leader, world.awaitLeader(), "the leader must not change once faults stop, seed " + seed);
       results += world.ledger.resultCount;
     }
-    assertTrue(results > 2 * voters * SEEDS, results + " results: there was too little trouble");
+    assertTrue(
+        results > 2 * voters * SEEDS,
+        results + " election results: the faults caused too few elections");
   }
 
-  /** The world looks: a server that claims a log that it does not have is found, with its seed. */
+  /**
+   * Checks the simulation itself: a vote for a zxid that no server has is reported along with the
+   * seed.
+   */
   @Test
-  void findsAServerThatLies() {
+  void detectsVoteWithForgedZxid() {
     AssertionError found =
         assertThrows(
             AssertionError.class,
@@ -69,7 +75,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void electsTheSecondOfThreeThatAreStartedInTurn() {
+  void electsServerTwoWhenThreeServersStartInOrder() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(3), 0);
       for (int id = 1; id <= 3; id++) {
@@ -81,7 +87,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void electsWhoHasMostWhenAllStartTogether() {
+  void electsServerWithMostRecentLogWhenAllStartTogether() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(5), 0);
       Vote best = Vote.NOBODY;
@@ -90,7 +96,7 @@ class ElectionSimulationTest {
         long zxid = world.simulation.between(0, 2);
         server.save(epoch, zxid);
         Vote vote = new Vote(server.host.id(), zxid, epoch);
-        // The later one has the larger number.
+        // On a tie the later server wins, because it has the higher ID.
         best = NobodyVotesForLess.BY_LOG.compare(vote, best) >= 0 ? vote : best;
       }
       world.startAll();
@@ -99,7 +105,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void doesNotDisturbALeaderByComingLateWithALargerNumber() {
+  void lateServerWithHigherIdJoinsExistingLeader() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(5), 1);
       for (int id : new int[] {1, 2, 3, 6}) {
@@ -109,20 +115,21 @@ class ElectionSimulationTest {
       assertEquals(3, leader);
       assertEquals(PeerState.OBSERVING, state(world, 6));
       world.server(5).host.start();
-      world.simulation.runUntil("5 follows", 1000, () -> world.server(5).leader() == 3);
+      world.simulation.runUntil(
+          "server 5 follows the leader", 1000, () -> world.server(5).leader() == 3);
       world.simulation.runFor(QUIET_MS);
       assertEquals(3, world.awaitLeader(), "seed " + seed);
     }
   }
 
   @Test
-  void replacesALeaderThatDies() {
+  void electsNewLeaderAfterLeaderCrash() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(3), 1);
       world.startAll();
       long first = world.awaitLeader();
       world.server((int) first).host.crash();
-      world.simulation.runUntil("another leads", 10_000, world::isSettled);
+      world.simulation.runUntil("a new leader is established", 10_000, world::isSettled);
       world.server((int) first).host.start();
       world.simulation.runFor(QUIET_MS);
       assertNotEquals(first, world.awaitLeader(), "seed " + seed);
@@ -130,7 +137,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void hasNoLeaderWithoutAQuorum() {
+  void electsNoLeaderWithoutQuorum() {
     ElectionWorld world = new ElectionWorld(1, majority(5), 2);
     for (int id : new int[] {4, 5, 6, 7}) {
       world.server(id).host.start();
@@ -140,30 +147,32 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void countsNobodyThatHasLostItsData() {
+  void ignoresVotesOfServersThatLostTheirData() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       ElectionWorld world = new ElectionWorld(seed, majority(3), 0);
       world.server(2).save(0, -1);
       world.server(3).save(0, -1);
       world.startAll();
       world.simulation.runFor(20_000);
-      assertEquals(0, world.ledger.resultCount, "one with data is no quorum");
+      assertEquals(0, world.ledger.resultCount, "one server with data is not a quorum");
       world.server(2).host.crash();
       world.server(2).save(0, 0);
       world.server(2).host.start();
-      assertEquals(2, world.awaitLeader(), "and with two there is, which the third follows");
+      assertEquals(
+          2, world.awaitLeader(), "two servers with data are a quorum, and the third follows");
     }
   }
 
   @Test
-  void doesNotTalkWithoutAnEndToAServerThatItDoesNotKnow() {
+  void avoidsNotificationLoopWithUnknownServer() {
     Candidacy ofThree = new Candidacy(majority(3), 0, 0, false, "");
     Candidacy ofFour = new Candidacy(majority(4), 0, 0, false, "");
     Election one = new Election(1, ofThree, ElectionTimes.STOCK);
     Election four = new Election(4, ofFour, ElectionTimes.STOCK);
     one.look(ofThree, 0);
     four.look(ofFour, 0);
-    Deque<Ballot> toOne = new ArrayDeque<>(); // in round 2, which 1 will not take over
+    // server 4 moves to round 2, which server 1 will not adopt
+    Deque<Ballot> toOne = new ArrayDeque<>();
     four.look(ofFour, 0).ballots().stream().filter(b -> b.to() == 1).forEach(toOne::add);
     int exchanged = 0;
     while (!toOne.isEmpty() && exchanged < 1000) {
@@ -178,7 +187,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void neverElectsAServerOfWeightZero() {
+  void neverElectsServerWithWeightZero() {
     Electorate electorate =
         Electorate.of(
             new GroupRule(Map.of(1L, 1L, 2L, 1L, 3L, 1L), Map.of(1L, 1L, 2L, 1L, 3L, 0L)));
@@ -191,7 +200,7 @@ class ElectionSimulationTest {
   }
 
   @Test
-  void electsAServerThatIsAlone() {
+  void singleVoterElectsItself() {
     ElectionWorld world = new ElectionWorld(1, majority(1), 0);
     world.startAll();
     assertEquals(1, world.awaitLeader());

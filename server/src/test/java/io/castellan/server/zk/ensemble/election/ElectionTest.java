@@ -16,34 +16,38 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** One server's part, message by message; each server's log is at zxid 0 of epoch 0. */
+/**
+ * Tests one server's election state machine message by message. Each server starts at epoch 0, zxid
+ * 0.
+ */
 class ElectionTest {
   private static final long NOW_MS = 1000;
 
   @Test
-  void believesInALeaderThatAQuorumFollowsAndThatSaysSoItself() {
+  void joinsExistingLeaderConfirmedByQuorumAndLeader() {
     Election election = looking(1, 5);
     assertNull(settled(election, 2, PeerState.FOLLOWING));
     assertNull(settled(election, 3, PeerState.FOLLOWING));
-    assertNull(settled(election, 4, PeerState.FOLLOWING), "the leader itself was not heard");
+    assertNull(settled(election, 4, PeerState.FOLLOWING), "the leader has not confirmed yet");
     assertEquals(
         new ElectionResult(PeerState.FOLLOWING, new Vote(5, 9, 7), 3),
         settled(election, 5, PeerState.LEADING));
-    assertEquals(3, election.round(), "it is now in their round");
+    assertEquals(3, election.round(), "adopts the quorum's round");
   }
 
   @Test
-  void doesNotBelieveALeaderWithoutAQuorum() {
+  void doesNotJoinLeaderWithoutQuorum() {
     Election election = looking(1, 5);
     assertNull(settled(election, 5, PeerState.LEADING));
     assertNull(settled(election, 2, PeerState.FOLLOWING));
-    assertNull(settled(election, 2, PeerState.FOLLOWING), "one server has one voice");
-    assertNull(settled(election, 9, PeerState.FOLLOWING), "and a stranger has none");
+    assertNull(settled(election, 2, PeerState.FOLLOWING), "a repeated vote counts once");
+    assertNull(
+        settled(election, 9, PeerState.FOLLOWING), "an unknown server's vote does not count");
     assertEquals(PeerState.LOOKING, election.state());
   }
 
   @Test
-  void joinsALeaderWhomTheOthersFollowThoughItAloneHasSeenAChangeProposed() {
+  void joinsExistingLeaderWhenOnlyThisServerSawProposedConfig() {
     Electorate between = Electorate.between(majorityOf(3), majorityOf(5));
     Election election = new Election(1, candidacy(between), ElectionTimes.STOCK);
     election.look(candidacy(between), NOW_MS);
@@ -56,7 +60,7 @@ class ElectionTest {
   }
 
   @Test
-  void waitsForABetterVoteFromTheLastOneOn() {
+  void betterVoteSupersedesPendingResultDuringFinalizeWait() {
     Election election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());
@@ -69,7 +73,7 @@ class ElectionTest {
   }
 
   @Test
-  void waitsForNobodyWhoIsNotThere() {
+  void skipsFinalizeWaitWhenRemainingVoterIsUnreachable() {
     Election election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());
@@ -81,7 +85,7 @@ class ElectionTest {
   }
 
   @Test
-  void doesNotWaitForThoseWhoHaveElectedItAndVoteForAnother() {
+  void abandonsLeadershipWhenVotersSwitchBeforeEpochIsEstablished() {
     Election election = looking(2, 3);
     election.onMessage(1, vote(2, 1), NOW_MS);
     election.onAbsent(3, NOW_MS);
@@ -89,19 +93,19 @@ class ElectionTest {
         new ElectionResult(PeerState.LEADING, new Vote(2, 0, 0), 1),
         election.onTimer(NOW_MS).result());
     election.onMessage(3, vote(3, 1), NOW_MS + 1);
-    assertFalse(election.isAbandoned(), "who comes late will follow");
+    assertFalse(election.isAbandoned(), "the late server will follow this leader");
     election.onMessage(1, vote(3, 1), NOW_MS + 2);
     assertTrue(election.isAbandoned());
     election.onEpochEstablished(1);
-    assertFalse(election.isAbandoned(), "it has a quorum of followers by then");
+    assertFalse(election.isAbandoned(), "an established leader already has a quorum of followers");
   }
 
   @Test
-  void forgetsTheVotesOfAnEarlierRound() {
+  void discardsVotesOfEarlierRound() {
     Election election = looking(3, 5);
     election.onMessage(1, vote(3, 1), NOW_MS);
     election.onMessage(2, vote(3, 1), NOW_MS);
-    assertEquals(NOW_MS + 200, election.deadlineMs(), "three of five agree");
+    assertEquals(NOW_MS + 200, election.deadlineMs(), "three of five servers agree");
     election.onMessage(4, vote(1, 8), NOW_MS + 10);
     assertEquals(8, election.round());
     assertEquals(3, election.vote().leader(), "the later round's vote was worse");
@@ -109,7 +113,7 @@ class ElectionTest {
   }
 
   @Test
-  void tellsAServerThatIsBehindAndDoesNotCountIt() {
+  void respondsToServerInEarlierRoundWithoutCountingItsVote() {
     Election election = looking(2, 3);
     election.look(candidacy(3), NOW_MS);
     List<Ballot> told = election.onMessage(1, vote(2, 1), NOW_MS).ballots();
@@ -119,10 +123,11 @@ class ElectionTest {
   }
 
   @Test
-  void comparesServersOf34ByTheirLeaderAlone() {
+  void ignoresEpochWhenComparingVotesFromZooKeeper34() {
     Election election = looking(1, 3);
     ElectionMessage of34 =
-        new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 6, 0, null); // the epoch of before
+        // the epoch before the leader was established
+        new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 6, 0, null);
     assertNull(election.onMessage(2, of34, NOW_MS).result());
     assertEquals(
         new ElectionResult(PeerState.FOLLOWING, new Vote(3, 9, 7), 3),
@@ -132,7 +137,7 @@ class ElectionTest {
   }
 
   @Test
-  void tellsLateOnesItsResultWithTheEpochOfItsLeader() {
+  void sendsResultWithEstablishedEpochToLateServers() {
     Election election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     election.onTimer(NOW_MS + 200);
@@ -149,7 +154,7 @@ class ElectionTest {
   }
 
   @Test
-  void asksAgainMoreAndMoreSlowly() {
+  void resendsVoteWithExponentialBackoff() {
     Election election = looking(1, 3);
     long nowMs = NOW_MS;
     for (long waitMs : new long[] {200, 400, 800, 1600}) {
@@ -181,7 +186,7 @@ class ElectionTest {
     return new ElectionMessage(PeerState.LOOKING, leader, 0, round, 0, 2, "");
   }
 
-  /** Server 5 leads in epoch 7, elected in round 3. */
+  /** Delivers a vote for server 5, which was elected in round 3 and leads in epoch 7. */
   private static @Nullable ElectionResult settled(Election election, long from, PeerState state) {
     ElectionMessage message = new ElectionMessage(state, 5, 9, 3, 7, 2, "");
     return election.onMessage(from, message, NOW_MS).result();

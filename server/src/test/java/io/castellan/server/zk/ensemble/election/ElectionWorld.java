@@ -9,7 +9,10 @@ import io.castellan.server.zk.ensemble.quorum.Electorate;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Servers that elect, the links between them, and all invariants. Servers are numbered from 1. */
+/**
+ * A simulated set of electing servers with their network links and invariants. Server IDs start at
+ * 1.
+ */
 final class ElectionWorld {
   final Simulation simulation;
   final Links<ElectingServer.Message> links;
@@ -49,14 +52,14 @@ final class ElectionWorld {
     hosts().forEach(Host::start);
   }
 
-  /** Lets the election come to its end, with everybody up and all links good. */
+  /** Stops link faults and waits until all running servers agree on a leader. */
   long awaitLeader() {
     links.faults(LinkFaults.NONE);
-    simulation.runUntil("all follow one leader", 60_000, this::isSettled);
+    simulation.runUntil("all servers follow one leader", 60_000, this::isSettled);
     return servers.get(0).leader();
   }
 
-  /** Whether one leads, with a quorum, and all others that are up follow it. */
+  /** Returns whether one leader is established and all other running servers follow it. */
   boolean isSettled() {
     List<ElectingServer> up = servers.stream().filter(s -> s.host.isUp()).toList();
     long leader = up.get(0).leader();

@@ -6,9 +6,7 @@ import io.castellan.server.simulation.Invariant;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
 
-/**
- * A server says that it leads if its vote is for itself and its election is over, and only then.
- */
+/** Invariant: after an election, a server is LEADING if and only if the winning vote names it. */
 record LeadersAreHeard(List<ElectingServer> servers) implements Invariant {
   @Override
   public void check() {

@@ -8,12 +8,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A server that looks never votes for one that has less than itself: whoever wins then has at least
- * what a quorum has, and with it all that was ever committed.
+ * Invariant: a LOOKING server never votes for a log older than its own. The winner's log is then at
+ * least as recent as a quorum's and contains every committed transaction.
  */
 record NobodyVotesForLess(List<ElectingServer> servers, ElectionLedger ledger)
     implements Invariant {
-  /** The order that safety needs, said once more and on its own. */
+  /** The ordering that safety requires, stated independently of the production code. */
   static final Comparator<Vote> BY_LOG =
       Comparator.comparingLong(Vote::peerEpoch).thenComparingLong(Vote::zxid);
 

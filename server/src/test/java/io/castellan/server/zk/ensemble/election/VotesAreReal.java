@@ -6,7 +6,9 @@ import io.castellan.server.simulation.Invariant;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
 
-/** Every vote names a server, and a log that this server really had. */
+/**
+ * Invariant: every vote names a server together with an epoch and zxid that this server really had.
+ */
 record VotesAreReal(List<ElectingServer> servers, ElectionLedger ledger) implements Invariant {
   @Override
   public void check() {

@@ -32,7 +32,7 @@ class NextMembershipTest {
   }
 
   @Test
-  void takesServersOutAndPutsServersIn() {
+  void addsAndRemovesServersIncrementally() {
     Membership next = membership(next("server.4=d:1:2;9,server.3=c:1:2:participant;9", "1", null));
 
     assertEquals(77, next.version());
@@ -40,15 +40,18 @@ class NextMembershipTest {
   }
 
   @Test
-  void takesAWholeConfigurationWithCommasOrNewLines() {
+  void acceptsMemberListSeparatedByCommasOrNewlines() {
     String whole = "server.1=a:1:2;9,server.5=e:1:2;9\nserver.6=f:1:2;9";
     assertEquals(Set.of(1L, 5L, 6L), membership(next(null, null, whole)).voters());
   }
 
-  /** The leader works this out for any client that asks, before it knows who that is. */
+  /**
+   * The leader parses a reconfig request before it authorizes the client, so any client can supply
+   * these values.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"-1", "9223372036854775807", "x"})
-  void refusesWeightsThatCannotBe(String weight) {
+  void rejectsInvalidWeights(String weight) {
     String whole = "server.1=a:1:2;9,server.2=b:1:2;9,group.1=1:2,weight.1=" + weight;
 
     assertEquals(KeeperError.BAD_ARGUMENTS, next(null, null, whole).error());
@@ -65,7 +68,7 @@ class NextMembershipTest {
         ", two, MARSHALLING_ERROR",
         ", 2, BAD_ARGUMENTS"
       })
-  void refusesWithTheErrorOfStock(
+  void rejectsInvalidReconfigWithApacheErrorCode(
       @Nullable String joining, @Nullable String leaving, KeeperError error) {
     assertEquals(error, next(joining, leaving, null).error());
   }

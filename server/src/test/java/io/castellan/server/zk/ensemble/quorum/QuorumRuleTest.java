@@ -21,7 +21,7 @@ class QuorumRuleTest {
   private static final int STRANGER = 99;
 
   @Test
-  void decidesLikeStockForEverySetOfServers() throws Exception {
+  void matchesApacheQuorumVerifiersForEveryServerSubset() throws Exception {
     for (long seed = 1; seed <= 200; seed++) {
       Random random = new Random(seed);
       int servers = 1 + random.nextInt(7);
@@ -63,7 +63,8 @@ class QuorumRuleTest {
         }
       }
       boolean quorum = ours.isQuorum(set);
-      set.remove((long) STRANGER); // which stock counts, and is never shown
+      // Apache ZooKeeper would count an unknown server, but never passes one in
+      set.remove((long) STRANGER);
       assertEquals(stock.containsQuorum(set), quorum, "seed " + seed + " " + set);
       if (quorum) {
         quorums.add(set);
@@ -78,7 +79,7 @@ class QuorumRuleTest {
   }
 
   @Test
-  void needsAQuorumOfBothConfigurationsInBetween() {
+  void requiresQuorumOfBothConfigsDuringReconfig() {
     Electorate between =
         Electorate.between(
             new MajorityRule(Set.of(1L, 2L, 3L)), new MajorityRule(Set.of(3L, 4L, 5L)));
@@ -86,12 +87,14 @@ class QuorumRuleTest {
     assertFalse(between.isQuorum(Set.of(3L, 4L)));
     assertTrue(between.isQuorum(Set.of(2L, 3L, 4L)));
     assertEquals(Set.of(1L, 2L, 3L, 4L, 5L), between.voters());
-    assertEquals(0, between.weight(5), "only the current configuration says who may lead");
+    assertEquals(0, between.weight(5), "only voters of the active config may be elected");
   }
 
-  /** It may be the only one that has all of what the next configuration has committed. */
+  /**
+   * Such a server may be the only one with every transaction committed under the proposed config.
+   */
   @Test
-  void whoWeighsNothingYetMayLeadIntoAConfigurationInWhichItDoes() {
+  void zeroWeightServerIsElectableIfProposedConfigGivesItWeight() {
     QuorumRule current = new GroupRule(Map.of(1L, 1L, 2L, 1L), Map.of(1L, 0L));
 
     assertEquals(0, Electorate.of(current).weight(1));
@@ -99,7 +102,7 @@ class QuorumRuleTest {
   }
 
   @Test
-  void whereNobodyVotesOrWeighsAnythingNobodyDecides() {
+  void noQuorumWithoutVotersOrWithAllWeightsZero() {
     assertFalse(new MajorityRule(Set.of()).isQuorum(Set.of(1L)));
     assertFalse(new GroupRule(Map.of(1L, 1L), Map.of(1L, 0L)).isQuorum(Set.of(1L)));
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a stranger can do who knows the protocol. */
+/** Tests that a misbehaving peer cannot exhaust memory through an election connection. */
 class ElectionChannelTest {
   private static final long PEER = 7;
 
@@ -63,7 +63,7 @@ class ElectionChannelTest {
   }
 
   @Test
-  void toOneWhoDoesNotReadOnlyTheLastVoteIsKept() {
+  void keepsOnlyLatestVoteWhileChannelIsUnwritable() {
     channel.pipeline().addLast(votes);
     votes.say(context(), vote(1));
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
@@ -88,7 +88,7 @@ class ElectionChannelTest {
   }
 
   @Test
-  void whoSaysMoreThanIsLookedAtIsNotReadFromMeanwhile() {
+  void pausesReadingUntilReceivedVotesAreProcessed() {
     channel.pipeline().addLast(votes);
     channel.writeInbound(ElectionChannel.encode(context(), vote(1)));
     assertEquals(List.of(1L), rounds);

@@ -47,9 +47,9 @@ class ElectionPortTest {
     return ByteBufUtil.getBytes(out);
   }
 
-  /** The event loops are gone by then, and a task of the lane that fails ends the process. */
+  /** The event loops have shut down by then, and a failing lane task would stop the process. */
   @Test
-  void looksAtAVoteThatHasComeJustBeforeTheEnd() throws IOException {
+  void processesVoteReceivedJustBeforeShutdown() throws IOException {
     int port = Ports.free();
     Membership membership =
         Membership.parse("server.1=127.0.0.1:1:" + port + "\nserver.2=127.0.0.1:1:2");
@@ -63,7 +63,7 @@ class ElectionPortTest {
       peer.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       peer.getOutputStream().write(bytes(hello()::write));
       peer.getOutputStream().write(vote());
-      while (lane.depth() < 3) { // who it is, its vote, and what comes after
+      while (lane.depth() < 3) { // the hello, the vote and the task that resumes reading
         Thread.onSpinWait();
       }
       election.fallSilent();
@@ -74,9 +74,9 @@ class ElectionPortTest {
     assertEquals(1, votes);
   }
 
-  /** The connection stands on this side only, as after a network has dropped packets. */
+  /** Simulates a half-open connection, as left by a network outage. */
   @Test
-  void callsAnewWhoSaysNothingHoweverOftenItIsAsked() throws IOException {
+  void reconnectsWhenResentVotesGoUnanswered() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Transport transport = Transport.open("test", 1)) {
       silent.setSoTimeout(60_000);

@@ -9,9 +9,8 @@ class NamesakesTest {
   private final Namesakes namesakes = new Namesakes();
 
   @Test
-  void tellsOnceAMinuteOfTwoThatTakeEachOthersPlace() {
-    String twice =
-        "two servers have the number 2, at b and at a (expected: a myid of its own for each)";
+  void reportsDuplicateServerIdOncePerMinute() {
+    String twice = "Duplicate server ID 2 is used by both b and a. Give each server a unique myid";
     assertNull(namesakes.onIntroduced(2, "a", 0));
     assertNull(namesakes.onIntroduced(2, "b", 100));
     assertEquals(twice, namesakes.onIntroduced(2, "a", 200));
@@ -22,10 +21,12 @@ class NamesakesTest {
   }
 
   @Test
-  void saysNothingOfOneThatComesAgainOrHasMoved() {
+  void ignoresServerThatReconnectsOrMoves() {
     for (String host : new String[] {"a", "a", "b", "b", "c"}) {
       assertNull(namesakes.onIntroduced(2, host, 0));
     }
-    assertNull(namesakes.onIntroduced(2, "b", Namesakes.LIMIT_MS), "an hour later, say");
+    assertNull(
+        namesakes.onIntroduced(2, "b", Namesakes.LIMIT_MS),
+        "a return after the detection window is not a duplicate");
   }
 }

@@ -9,10 +9,10 @@ class UnansweredCallsTest {
   private final UnansweredCalls calls = new UnansweredCalls(1);
 
   @Test
-  void areToldOfOnceAMinuteWhenNobodyCallsBackForLong() {
+  void reportsMissingConnectBackOncePerMinute() {
     String unanswered =
-        "server 3 takes calls and does not call back (expected: the line server.1 leads here, also"
-            + " from there, and no other server has the myid 1)";
+        "Server 3 accepts election connections but does not connect back. Check that server.1 in"
+            + " its config resolves to this host, and that no other server has myid 1";
     assertNull(calls.onCalled(3, 0));
     assertNull(calls.onCalled(3, UnansweredCalls.PATIENCE_MS - 1));
     assertEquals(unanswered, calls.onCalled(3, UnansweredCalls.PATIENCE_MS));
@@ -22,10 +22,10 @@ class UnansweredCallsTest {
   }
 
   @Test
-  void areForgottenOnceThereIsAConnection() {
+  void stopsReportingOnceServerConnects() {
     assertNull(calls.onCalled(3, 0));
     calls.forget(3);
     assertNull(calls.onCalled(3, UnansweredCalls.PATIENCE_MS));
-    assertNull(calls.onCalled(2, UnansweredCalls.PATIENCE_MS), "another server");
+    assertNull(calls.onCalled(2, UnansweredCalls.PATIENCE_MS), "each server is tracked separately");
   }
 }

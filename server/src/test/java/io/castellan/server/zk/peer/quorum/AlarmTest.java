@@ -16,23 +16,23 @@ class AlarmTest {
     deadlineMs = Long.MAX_VALUE;
   }
 
-  /** A stranger that sends votes puts the deadline off with each. */
+  /** Every vote from a flooding peer postpones the deadline. */
   @Test
-  void oneTimerServesADeadlineThatMovesAThousandTimes() {
+  void usesOneTimerForRepeatedlyPostponedDeadline() {
     for (int i = 0; i < 1000; i++) {
       hand.runUntil(i);
       deadlineMs = i + 60_000L;
       alarm.set();
     }
     assertEquals(1, hand.runUntil(60_998));
-    assertEquals(0, rung, "it was put off");
+    assertEquals(0, rung, "the deadline was postponed");
     assertEquals(1, hand.runUntil(60_999));
     assertEquals(1, rung);
     assertEquals(0, hand.runUntil(200_000));
   }
 
   @Test
-  void ringsEarlierWhenTheDeadlineComesNearer() {
+  void firesEarlierWhenDeadlineMovesCloser() {
     deadlineMs = 60_000;
     alarm.set();
     deadlineMs = 200;

@@ -3,7 +3,7 @@ package io.castellan.server.zk.peer.quorum;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 
-/** A lane that a test drives by hand, by a clock of its own, which begins at 0. */
+/** A lane that a test runs explicitly, with its own clock that starts at 0. */
 final class HandLane implements Clock {
   private final Lane lane = new Lane("test", 1, this, (failed, cause) -> {});
   private long nowMs;
@@ -23,9 +23,9 @@ final class HandLane implements Clock {
   }
 
   /**
-   * Lets time pass, a millisecond at a time.
+   * Advances the clock one millisecond at a time and runs everything that is due.
    *
-   * @return how many tasks and timers have run
+   * @return the number of tasks and timers that ran
    */
   int runUntil(long untilMs) {
     int ran = 0;

@@ -31,7 +31,7 @@ class LeaderDialTest {
   }
 
   @Test
-  void givesUpWhenItsTimeIsOver() {
+  void failsWhenTotalTimeoutExpires() {
     dialInVain(350);
     hand.runUntil(399);
     assertFalse(failed);
@@ -41,7 +41,7 @@ class LeaderDialTest {
   }
 
   @Test
-  void givesUpALeaderThatIsNeverThereHoweverMuchTimeThereIs() {
+  void failsAfterTenRoundsDespiteLongTimeout() {
     dialInVain(1_000_000);
     hand.runUntil(10 * PAUSE_MS);
     assertTrue(failed);

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 class PeerConnectionTest {
   private static final int MAX_BYTES = 1 << 20;
 
-  /** Nothing to tell anybody. */
   private static final PeerConnection.Owner NOBODY =
       new PeerConnection.Owner() {
         @Override
@@ -48,7 +47,7 @@ class PeerConnectionTest {
     assertTrue(channel.isOpen());
   }
 
-  /** The first bytes of a client's request that a learner passes on. */
+  /** Returns the header of a forwarded REQUEST packet with the given length. */
   private static ByteBuf request(int bytes) {
     return Unpooled.buffer().writeInt(1).writeLong(-1).writeInt(bytes);
   }
@@ -59,7 +58,7 @@ class PeerConnectionTest {
   }
 
   @Test
-  void waitsForWhatALearnerMaySay() {
+  void acceptsLargeRequestFromUpToDateLearner() {
     greet();
     connection.onUpToDate();
     channel.writeInbound(request(MAX_BYTES / 2));
@@ -67,23 +66,23 @@ class PeerConnectionTest {
   }
 
   @Test
-  void sendsALearnerAwayThatAnnouncesMoreThanAnyRequestHas() {
+  void disconnectsLearnerThatAnnouncesOversizedRequest() {
     greet();
     connection.onUpToDate();
     channel.writeInbound(request(2 * MAX_BYTES));
     assertFalse(channel.isOpen());
   }
 
-  /** Anybody can say that it is a learner; only one that has the history has clients. */
+  /** Any peer can send FOLLOWERINFO, but only a synced learner has clients. */
   @Test
-  void sendsALearnerAwayThatAnnouncesARequestBeforeItIsUpToDate() {
+  void disconnectsLearnerThatSendsLargeRequestBeforeUpToDate() {
     greet();
     channel.writeInbound(request(MAX_BYTES / 2));
     assertFalse(channel.isOpen());
   }
 
   @Test
-  void tellsThatALongMessageGetsOnInEitherDirection() {
+  void reportsProgressOfLargeTransferInBothDirections() {
     greet();
     assertFalse(connection.takeMoved());
     connection.send(Unpooled.buffer().writeZero(MAX_BYTES));
@@ -99,9 +98,9 @@ class PeerConnectionTest {
     assertTrue(connection.takeMoved());
   }
 
-  /** A learner that hangs has room for them for a long time. */
+  /** The socket buffers of a hung learner accept pings for a long time. */
   @Test
-  void heartbeatsThatCanBeWrittenAreNoSignOfLife() {
+  void writtenPingsDoNotCountAsProgress() {
     greet();
     connection.onHistoryEnd();
     ByteBuf ping = Unpooled.buffer();
@@ -112,15 +111,15 @@ class PeerConnectionTest {
     assertFalse(connection.takeMoved());
   }
 
-  /** A leader that is written to would end for want of memory, and its history may take hours. */
+  /** A sync may take hours, during which a busy leader would run out of memory. */
   @Test
-  void sendsALearnerAwayForWhichTooMuchWaits() {
+  void disconnectsSyncingLearnerWhenTooManyProposalsAreQueued() {
     channel.pipeline().addLast(new StuckWrites());
     greet();
     ByteBuf proposal = Unpooled.buffer().writeZero(MAX_BYTES);
     long most = PeerConnection.MOST_WAITING_BYTES / MAX_BYTES;
     for (long i = 0; i <= most; i++) {
-      connection.send(proposal); // the history itself may be as long as it likes
+      connection.send(proposal); // the sync data itself is not limited
     }
     connection.onHistoryEnd();
     for (long i = 0; i < most; i++) {
@@ -138,7 +137,7 @@ class PeerConnectionTest {
     proposal.release();
   }
 
-  /** A network that has stopped: nothing that is written gets through. */
+  /** Simulates a stalled network on which no write completes. */
   private static final class StuckWrites extends ChannelOutboundHandlerAdapter {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise written) {

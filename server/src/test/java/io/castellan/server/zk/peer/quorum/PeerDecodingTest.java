@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 class PeerDecodingTest {
   private static final int MAX_BYTES = 1 << 20;
 
-  /** A follower that leads observers leaves it to the leader to refuse it. */
+  /** An observer master forwards the request and lets the leader reject it. */
   @Test
-  void aRequestThatCannotBeReadIsPassedOnAsItCame() {
+  void forwardsMalformedRequestUnchanged() {
     ByteBuf data = Unpooled.buffer();
     data.writeLong(1).writeInt(2).writeInt(OpCode.CREATE.code());
-    data.writeInt(-1).writeInt(100); // no path, and data that are missing
+    data.writeInt(-1).writeInt(100); // a null path, and a data length without the data
     byte[] bytes = ByteBufUtil.getBytes(data);
     QuorumPacket packet = new QuorumPacket(PacketType.REQUEST.code(), -1, bytes, List.of());
 

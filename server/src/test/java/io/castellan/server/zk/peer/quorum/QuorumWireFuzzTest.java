@@ -35,7 +35,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the members of an ensemble send each other. The only permitted failure is a {@link
+ * Fuzzes the quorum and election wire formats. The only permitted failure is a {@link
  * JuteException}, framing and decoding must agree on where a packet ends, and a decoded message
  * must survive a round trip.
  *
@@ -167,7 +167,8 @@ class QuorumWireFuzzTest implements FuzzTarget {
         if (message == null || isAmbiguous(message)) {
           return null;
         }
-        if (message instanceof PeerMessage.Pong pong) { // its sessions have no order
+        if (message instanceof PeerMessage.Pong pong) {
+          // sort the sessions, whose order is undefined
           message = new PeerMessage.Pong(pong.zxid(), new TreeMap<>(pong.sessions()));
         }
         PeerEncoding.write(message, out);
