@@ -3,16 +3,15 @@ package io.castellan.kafka.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that a broker in ZooKeeper mode serves: the key on the wire, the versions that are
- * served and how each of them is framed.
+ * The Kafka APIs that a ZooKeeper-mode broker supports, each with its numeric key, version range
+ * and header versions.
  *
- * <p>The versions are the union of what every release from 0.8 to 4.4 speaks, so that any client
- * finds one in common. Keys that exist for KRaft alone (52 to 55, 59, 62 to 64, 70, 73, 80 to 82,
- * 94) are unknown here. Which of these a listener advertises is the server's decision; this type
- * says what can be read and written.
+ * <p>Each version range is the union of those of Apache Kafka 0.8 to 4.4, so any client finds a
+ * common version. KRaft-only keys (52 to 55, 59, 62 to 64, 70, 73, 80 to 82, 94) are omitted. This
+ * enum defines which versions can be serialized; the server decides which of them a listener
+ * advertises.
  *
- * <p>Source: the Kafka protocol guide; KIP-482 for flexible versions and the headers that come with
- * them.
+ * <p>See the Kafka protocol guide, and KIP-482 for flexible versions and their headers.
  */
 public enum ApiKey {
   PRODUCE(0, "Produce", 0, 13, 9),
@@ -111,7 +110,7 @@ public enum ApiKey {
   private final short maxVersion;
   private final int firstFlexibleVersion;
 
-  /** A request that no version of is flexible. */
+  /** Defines an API that has no flexible version. */
   ApiKey(int id, String displayName, int minVersion, int maxVersion) {
     this(id, displayName, minVersion, maxVersion, Short.MAX_VALUE + 1);
   }
@@ -124,77 +123,72 @@ public enum ApiKey {
     this.firstFlexibleVersion = firstFlexibleVersion;
   }
 
-  /**
-   * The request that a key on the wire stands for.
-   *
-   * @param id the int16 that opens a request
-   * @return null when no such request is served
-   */
+  /** Returns the API with the given numeric key, or null if it is not supported. */
   public static @Nullable ApiKey forId(int id) {
     return id >= 0 && id < BY_ID.length ? BY_ID[id] : null;
   }
 
-  /** The int16 that opens every request of this kind. */
+  /** Returns the numeric API key, the int16 at the start of a request header. */
   public short id() {
     return id;
   }
 
-  /** The name in the protocol guide and in stock metrics, such as {@code ListOffsets}. */
+  /**
+   * Returns the name used in the protocol guide and in Apache Kafka's metrics, such as {@code
+   * ListOffsets}.
+   */
   public String displayName() {
     return displayName;
   }
 
-  /** The first version that is served, inclusive. */
+  /** Returns the oldest supported version, inclusive. */
   public short minVersion() {
     return minVersion;
   }
 
-  /** The last version that is served, inclusive. */
+  /** Returns the latest supported version, inclusive. */
   public short maxVersion() {
     return maxVersion;
   }
 
-  /** Whether a request or response of this version can be read and written. */
+  /** Returns whether the given version of this API is supported. */
   public boolean serves(int version) {
     return version >= minVersion && version <= maxVersion;
   }
 
   /**
-   * The first version with compact lengths and tagged fields; greater than any version when there
-   * is none.
+   * Returns the first version with compact lengths and tagged fields, or a value above {@code
+   * Short.MAX_VALUE} if no version is flexible.
    */
   public int firstFlexibleVersion() {
     return firstFlexibleVersion;
   }
 
-  /** Whether this version has compact lengths and tagged fields (KIP-482). */
+  /** Returns whether the given version uses compact lengths and tagged fields (KIP-482). */
   public boolean isFlexible(int version) {
     return version >= firstFlexibleVersion;
   }
 
   /**
-   * The version of the header before a request: 0 has no client id, 1 has one, 2 adds tagged
-   * fields.
-   *
-   * @param version the request's own version
+   * Returns the request header version for the given API version. Header version 0 has no client
+   * id, 1 adds it, and 2 adds tagged fields.
    */
   public short requestHeaderVersion(int version) {
     if (this == CONTROLLED_SHUTDOWN && version == 0) {
-      // The only request that predates the client id.
+      // ControlledShutdown v0 is the only request whose header has no client id.
       return 0;
     }
     return (short) (isFlexible(version) ? 2 : 1);
   }
 
   /**
-   * The version of the header before a response: 1 adds tagged fields.
-   *
-   * @param version the request's version, which is also its response's
+   * Returns the response header version for the given API version. Header version 1 adds tagged
+   * fields.
    */
   public short responseHeaderVersion(int version) {
     if (this == API_VERSIONS) {
-      // KIP-511: a client must be able to read the answer before it knows which versions the broker
-      // has.
+      // KIP-511: a client must be able to parse the ApiVersions response before it knows which
+      // versions the broker supports.
       return 0;
     }
     return (short) (isFlexible(version) ? 1 : 0);

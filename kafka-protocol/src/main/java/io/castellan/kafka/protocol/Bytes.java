@@ -7,16 +7,16 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A small immutable run of bytes that a message carries and somebody keeps: a member's
- * subscription, a SASL token.
+ * A small immutable byte string in a message, such as a member's subscription or a SASL token.
  *
- * <p>Reading one copies it out of the frame, so that it stays valid when the frame is gone. Record
- * batches, where a copy would cost, are {@code RecordsPayload}s instead. Why not {@code byte[]}: a
- * record of arrays compares by identity and can be changed under its owner.
+ * <p>The bytes are copied out of the frame when they are read, so they stay valid after the frame
+ * is released. Record batches are too large to copy and use {@code RecordsPayload} instead.
+ * Messages avoid {@code byte[]} because arrays are mutable and make a Java record compare by
+ * identity.
  */
 public final class Bytes {
 
-  /** No bytes. */
+  /** The empty byte string. */
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] bytes;
@@ -25,34 +25,34 @@ public final class Bytes {
     this.bytes = bytes;
   }
 
-  /** Takes the array over without a copy: the caller must not touch it any more. */
+  /** Wraps the array without copying it. The caller must not modify it afterwards. */
   public static Bytes wrap(byte[] bytes) {
     return bytes.length == 0 ? EMPTY : new Bytes(bytes);
   }
 
-  /** Copies the readable bytes; the buffer's indices stay. */
+  /** Copies the buffer's readable bytes without changing its indexes. */
   public static Bytes copyOf(ByteBuf buffer) {
     return wrap(ByteBufUtil.getBytes(buffer));
   }
 
-  /** Copies the remaining bytes; the buffer's position stays. */
+  /** Copies the buffer's remaining bytes without changing its position. */
   public static Bytes copyOf(ByteBuffer buffer) {
     byte[] copy = new byte[buffer.remaining()];
     buffer.get(buffer.position(), copy);
     return wrap(copy);
   }
 
-  /** The number of bytes. */
+  /** Returns the number of bytes. */
   public int size() {
     return bytes.length;
   }
 
-  /** A copy that the caller owns. */
+  /** Returns a copy of the bytes. */
   public byte[] toByteArray() {
     return bytes.clone();
   }
 
-  /** A read-only view for decoding, without a copy; it needs no release. */
+  /** Returns a read-only view of the bytes, which does not need to be released. */
   public ByteBuf asByteBuf() {
     return Unpooled.wrappedBuffer(bytes).asReadOnly();
   }
@@ -72,7 +72,7 @@ public final class Bytes {
     return Arrays.hashCode(bytes);
   }
 
-  /** The size only: tokens and assignments do not belong in a log. */
+  /** Returns only the size, to keep tokens and assignments out of logs. */
   @Override
   public String toString() {
     return "Bytes[" + bytes.length + "]";

@@ -3,12 +3,12 @@ package io.castellan.kafka.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes that are not what they claim to be. The connection that they came from is to be closed,
- * with this text in one log line.
+ * Thrown when a Kafka frame or message is malformed. The handler should close the connection and
+ * log this exception's message on one line.
  *
- * <p>The text names the field by its path, then what was found and what would have been right:
- * {@code Fetch.Request.topics[2].partitions: length: 12 (expected: <= 8)}. It never quotes
- * payloads.
+ * <p>The message gives the path of the field, the value found and the value expected, for example
+ * {@code Fetch.Request.topics[2].partitions: length: 12 (expected: <= 8)}. It never includes
+ * payload bytes.
  */
 public final class DecodeException extends RuntimeException {
 
@@ -17,26 +17,34 @@ public final class DecodeException extends RuntimeException {
   private final String path;
   private final String detail;
 
-  /** An error in words, {@code what: value (expected: ...)}, at a place that is not known yet. */
+  /**
+   * Creates an exception with an empty field path.
+   *
+   * @param detail the problem, in the form {@code what: value (expected: ...)}
+   */
   public DecodeException(String detail) {
     this("", detail, null);
   }
 
   private DecodeException(String path, String detail, @Nullable DecodeException cause) {
-    // The cause has the stack trace; its copies with a longer path need none of their own.
+    // Only the original exception records a stack trace. The copies that extend its path use it as
+    // their cause.
     super(path.isEmpty() ? detail : path + ": " + detail, cause, false, cause == null);
     this.path = path;
     this.detail = detail;
   }
 
-  /** A length, in bytes or elements, that is negative or more than there is room for. */
+  /**
+   * Returns an exception for a length, in bytes or elements, that is negative or exceeds {@code
+   * atMost}.
+   */
   public static DecodeException length(long length, long atMost) {
     return new DecodeException("length: " + length + " (expected: <= " + atMost + ")");
   }
 
   /**
-   * The same error, seen from the structure around it: {@code topics}, or {@code [2]} for an
-   * element of an array.
+   * Returns a copy of this exception with a field name (such as {@code topics}) or an array index
+   * (such as {@code [2]}) prepended to its path.
    */
   public DecodeException in(String place) {
     boolean joined = path.isEmpty() || path.startsWith("[");
@@ -45,13 +53,14 @@ public final class DecodeException extends RuntimeException {
   }
 
   /**
-   * Where it was found, such as {@code Fetch.Request.topics[2].partitions}; empty when nobody said.
+   * Returns the path of the malformed field, such as {@code Fetch.Request.topics[2].partitions}, or
+   * an empty string if it is unknown.
    */
   public String path() {
     return path;
   }
 
-  /** What was found there, and what was expected. */
+  /** Returns the message without the field path: the value found and the value expected. */
   public String detail() {
     return detail;
   }

@@ -1,10 +1,10 @@
 package io.castellan.kafka.protocol;
 
 /**
- * The int16 error codes of responses, with what the Java client does about each of them.
+ * Kafka's int16 error codes, with the Java client's retry behavior for each.
  *
- * <p>Codes above 96 appeared after release 2.7, codes above 127 after 3.9; a client maps a code
- * that it does not know to {@link #UNKNOWN_SERVER_ERROR}. Source: the Kafka protocol guide.
+ * <p>Codes above 96 were added after Kafka 2.7, and codes above 127 after 3.9. Clients map an
+ * unknown code to {@link #UNKNOWN_SERVER_ERROR}. See the Kafka protocol guide.
  */
 public enum ErrorCode {
   UNKNOWN_SERVER_ERROR(-1, Retry.NO),
@@ -146,13 +146,13 @@ public enum ErrorCode {
   STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED(135, Retry.NO),
   CONTROLLER_ID_NOT_REGISTERED(136, Retry.NO);
 
-  /** What the Java client does by itself on an error. */
+  /** How the Java client automatically retries after an error. */
   public enum Retry {
-    /** Nothing: the error reaches the application. */
+    /** The client does not retry; the error reaches the application. */
     NO,
-    /** Sends the request again. */
+    /** The client resends the request. */
     SAME_BROKER,
-    /** Refreshes its metadata first, as the leader may have moved. */
+    /** The client refreshes its metadata before it retries, because the leader may have changed. */
     FRESH_METADATA
   }
 
@@ -175,26 +175,25 @@ public enum ErrorCode {
   }
 
   /**
-   * The error that a code on the wire stands for.
-   *
-   * @return {@link #UNKNOWN_SERVER_ERROR} for a code that is newer than this table, as clients do
+   * Returns the error with the given code. Like the clients, returns {@link #UNKNOWN_SERVER_ERROR}
+   * for an unknown code.
    */
   public static ErrorCode forCode(int code) {
     int index = code - LOWEST;
     return index >= 0 && index < BY_CODE.length ? BY_CODE[index] : UNKNOWN_SERVER_ERROR;
   }
 
-  /** The int16 on the wire. */
+  /** Returns the int16 code sent on the wire. */
   public short code() {
     return code;
   }
 
-  /** What the Java client does by itself on this error. */
+  /** Returns how the Java client retries after this error. */
   public Retry retry() {
     return retry;
   }
 
-  /** Whether the Java client tries again by itself. */
+  /** Returns whether the Java client automatically retries after this error. */
   public boolean isRetriable() {
     return retry != Retry.NO;
   }

@@ -6,33 +6,33 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands before every request.
+ * The header that precedes every Kafka request.
  *
- * @param apiKey the kind of request
- * @param apiVersion the version of its body; possibly one that is not served, see {@link
+ * @param apiVersion the version of the request body, which may be unsupported; see {@link
  *     ApiKey#serves}
- * @param correlationId echoed in the response
- * @param clientId the name that the client gives itself for logs and quotas; null when it gave none
+ * @param correlationId the id that the broker echoes in the response
+ * @param clientId the client's self-declared id, used for logging and quotas, or null
  */
 public record RequestHeader(
     ApiKey apiKey, short apiVersion, int correlationId, @Nullable String clientId) {
 
   /**
-   * Reads a header and leaves the buffer at the body.
+   * Reads a header and leaves the reader index at the start of the body.
    *
-   * <p>A version that is not served is no error here, since ApiVersions must answer one (KIP-511):
-   * check {@link ApiKey#serves} before the body is read.
+   * <p>An unsupported version is not an error here, because ApiVersions must respond to one
+   * (KIP-511). Check {@link ApiKey#serves} before reading the body.
    *
-   * @throws DecodeException when the key is unknown or the bytes end too early
+   * @throws DecodeException if the API key is unknown or the header is truncated
    */
   public static RequestHeader read(ByteBuf in) {
     return read(in, null);
   }
 
   /**
-   * The same for one of many requests of a connection, which mostly name the same client.
+   * Reads a header like {@link #read(ByteBuf)}, reusing the previous client id string if it is
+   * unchanged.
    *
-   * @param lastClientId the name in the request before; null for none
+   * @param lastClientId the client id of the connection's previous request, or null
    */
   public static RequestHeader read(ByteBuf in, @Nullable String lastClientId) {
     try {
@@ -40,11 +40,12 @@ public record RequestHeader(
       short id = in.readShort();
       ApiKey apiKey = ApiKey.forId(id);
       if (apiKey == null) {
-        throw new DecodeException("apiKey: " + id + " (expected: a key that is served)");
+        throw new DecodeException(
+            "unknown API key: " + id + " (expected: a key that this broker supports)");
       }
       short apiVersion = in.readShort();
       if (apiVersion < 0) {
-        throw new DecodeException("apiVersion: " + apiVersion + " (expected: >= 0)");
+        throw new DecodeException("invalid API version: " + apiVersion + " (expected: >= 0)");
       }
       int correlationId = in.readInt();
       short headerVersion = apiKey.requestHeaderVersion(apiVersion);
@@ -58,7 +59,7 @@ public record RequestHeader(
     }
   }
 
-  /** Writes the header in the layout that its own key and version ask for. */
+  /** Writes the header, using the header version that its API key and API version require. */
   public void write(ByteBuf out) {
     short headerVersion = apiKey.requestHeaderVersion(apiVersion);
     out.writeShort(apiKey.id()).writeShort(apiVersion).writeInt(correlationId);
@@ -83,20 +84,22 @@ public record RequestHeader(
     }
     String clientId = in.readCharSequence(length, StandardCharsets.UTF_8).toString();
     if (ByteBufUtil.utf8Bytes(clientId) > Short.MAX_VALUE) {
-      // A byte that is no UTF-8 became U+FFFD, of three bytes: what was read could not be written.
-      throw new DecodeException("clientId: " + length + " bytes (expected: UTF-8)");
+      // Each invalid UTF-8 byte was decoded as U+FFFD, which encodes to three bytes, so this client
+      // id would be too long to serialize again.
+      throw new DecodeException("invalid client id: " + length + " bytes (expected: UTF-8)");
     }
     return clientId;
   }
 
-  /** Whether the next bytes are this text, and all of it ASCII. */
+  /** Returns whether the next {@code length} bytes equal the text and are all ASCII. */
   private static boolean isNext(String text, ByteBuf in, int length) {
     int start = in.readerIndex();
     if (text.length() != length) {
       return false;
     }
     for (int i = 0; i < length; i++) {
-      if (in.getByte(start + i) != text.charAt(i)) { // a byte beyond ASCII is negative
+      if (in.getByte(start + i) != text.charAt(i)) {
+        // a non-ASCII byte is negative and never matches
         return false;
       }
     }
@@ -111,7 +114,7 @@ public record RequestHeader(
     int length = ByteBufUtil.utf8Bytes(clientId);
     if (length > Short.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "clientId: length: " + length + " (expected: <= " + Short.MAX_VALUE + ")");
+          "Client id is too long: " + length + " bytes (expected: <= " + Short.MAX_VALUE + ")");
     }
     out.writeShort(length);
     ByteBufUtil.reserveAndWriteUtf8(out, clientId, length);

@@ -3,18 +3,17 @@ package io.castellan.kafka.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * What stands before every response.
+ * The header that precedes every Kafka response.
  *
- * @param correlationId the number that the request carried
+ * @param correlationId the correlation id of the request
  */
 public record ResponseHeader(int correlationId) {
 
   /**
-   * Reads a header and leaves the buffer at the body.
+   * Reads a header and leaves the reader index at the start of the body.
    *
-   * @param headerVersion what {@link ApiKey#responseHeaderVersion} says for the request that was
-   *     sent
-   * @throws DecodeException when the bytes end too early
+   * @param headerVersion the {@link ApiKey#responseHeaderVersion} of the request that was sent
+   * @throws DecodeException if the header is truncated
    */
   public static ResponseHeader read(ByteBuf in, short headerVersion) {
     try {
@@ -34,8 +33,7 @@ public record ResponseHeader(int correlationId) {
   /**
    * Writes the header.
    *
-   * @param headerVersion what {@link ApiKey#responseHeaderVersion} says for the request that is
-   *     answered
+   * @param headerVersion the {@link ApiKey#responseHeaderVersion} of the corresponding request
    */
   public void write(ByteBuf out, short headerVersion) {
     out.writeInt(correlationId);

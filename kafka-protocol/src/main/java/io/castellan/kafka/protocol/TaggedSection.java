@@ -3,8 +3,8 @@ package io.castellan.kafka.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The tagged fields at the end of a flexible header (KIP-482). No tag of a header means anything to
- * a broker, so all are passed over.
+ * Reads and writes the tagged fields at the end of a flexible header (KIP-482). The broker uses no
+ * header tags, so it skips all of them.
  */
 final class TaggedSection {
 
@@ -37,6 +37,6 @@ final class TaggedSection {
         return value;
       }
     }
-    throw new DecodeException("varint: more than 5 bytes (expected: <= 5)");
+    throw new DecodeException("varint is longer than 5 bytes");
   }
 }

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 
 /**
- * A topic, directory or member id: 16 bytes on the wire, 22 characters of URL-safe base64 without
- * padding in text (KIP-516).
+ * A topic, directory or member id. It is 16 bytes on the wire, and 22 characters of unpadded
+ * URL-safe base64 as text (KIP-516).
  *
  * @param mostSignificantBits the first eight bytes, big endian
  * @param leastSignificantBits the last eight bytes, big endian
@@ -13,32 +13,35 @@ import java.util.Base64;
 public record Uuid(long mostSignificantBits, long leastSignificantBits)
     implements Comparable<Uuid> {
 
-  /** All bits zero: on the wire, the absence of an id. */
+  /** The all-zero id, which means "no id" on the wire. */
   public static final Uuid ZERO = new Uuid(0, 0);
 
-  /** The length of the text form. */
   private static final int TEXT_LENGTH = 22;
 
   /**
-   * Reads the text form.
+   * Parses the base64 text form.
    *
-   * @throws IllegalArgumentException when the text is not 22 characters of URL-safe base64
+   * @throws IllegalArgumentException if the text is not 22 characters of URL-safe base64
    */
   public static Uuid parse(String text) {
     if (text.length() != TEXT_LENGTH) {
       throw new IllegalArgumentException(
-          "uuid: " + text + " (expected: " + TEXT_LENGTH + " characters of URL-safe base64)");
+          "Invalid UUID: "
+              + text
+              + " (expected: "
+              + TEXT_LENGTH
+              + " characters of URL-safe base64)");
     }
     ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
     return new Uuid(bytes.getLong(), bytes.getLong());
   }
 
-  /** Whether this stands for the absence of an id. */
+  /** Returns whether this is {@link #ZERO}, which means "no id". */
   public boolean isZero() {
     return mostSignificantBits == 0 && leastSignificantBits == 0;
   }
 
-  /** Orders as the signed halves do, which is the order that stock sorts ids in. */
+  /** Compares the two halves as signed longs, as Apache Kafka does. */
   @Override
   public int compareTo(Uuid other) {
     int byMost = Long.compare(mostSignificantBits, other.mostSignificantBits);

@@ -1,15 +1,13 @@
 /**
- * Kafka's wire protocol: what a request is called, how it is framed and which errors answer it.
+ * Kafka's wire protocol: API keys, request and response headers, and error codes.
  *
- * <p>The values that everything else here is made of: {@link io.castellan.kafka.protocol.ApiKey},
- * {@link io.castellan.kafka.protocol.ErrorCode}, the two headers, {@link
- * io.castellan.kafka.protocol.Uuid} and {@link io.castellan.kafka.protocol.Bytes}. The engine that
- * reads and writes messages is in {@code .schema}, the messages are in {@code .message}, frames on
- * a channel in {@code .net}.
+ * <p>This package holds the basic types: {@link io.castellan.kafka.protocol.ApiKey}, {@link
+ * io.castellan.kafka.protocol.ErrorCode}, the two headers, {@link io.castellan.kafka.protocol.Uuid}
+ * and {@link io.castellan.kafka.protocol.Bytes}. Message serialization is in {@code .schema}, the
+ * messages are in {@code .message}, and Netty framing is in {@code .net}.
  *
- * <p>What looks wrong and is right: the headers are written by hand although messages are not,
- * because their layout depends on the API and version that they themselves announce, and the client
- * id keeps its int16 length in flexible headers.
+ * <p>Unlike the messages, the headers have hand-written codecs. Their layout depends on the API key
+ * and version that they contain, and the client id keeps its int16 length even in flexible headers.
  */
 @NullMarked
 package io.castellan.kafka.protocol;

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 class ApiKeyTest {
 
   @Test
-  void namesAndHeadersAreThoseOfTheStockClasses() {
+  void namesAndHeaderVersionsMatchApacheKafka() {
     for (ApiKey key : ApiKey.values()) {
       ApiMessageType stock = ApiMessageType.fromApiKey(key.id());
       if (stock.highestSupportedVersion(false) < 0) {
-        continue; // dropped by 4.0: names remain, versions do not
+        continue; // removed in Kafka 4.0: the name remains but has no versions
       }
       assertEquals(
           stock.name(),
@@ -38,7 +38,7 @@ class ApiKeyTest {
   }
 
   @Test
-  void knowsNoKeyOutsideTheTable() {
+  void forIdReturnsNullForUnsupportedApiKeys() {
     assertNull(ApiKey.forId(-1));
     assertNull(ApiKey.forId(62));
     assertNull(ApiKey.forId(94));
@@ -49,7 +49,7 @@ class ApiKeyTest {
   }
 
   @Test
-  void errorsAreThoseOfTheStockClasses() {
+  void errorCodesMatchApacheKafka() {
     assertEquals(Errors.values().length, ErrorCode.values().length);
     for (ErrorCode error : ErrorCode.values()) {
       Errors stock = Errors.forCode(error.code());

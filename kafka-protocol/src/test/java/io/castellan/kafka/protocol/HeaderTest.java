@@ -24,7 +24,7 @@ class HeaderTest {
   }
 
   @Test
-  void readsWhatItWroteAndLeavesTheBody() {
+  void requestHeaderRoundTripsWithoutConsumingBody() {
     for (int version : new int[] {0, 8, 9, 12}) {
       RequestHeader header = new RequestHeader(ApiKey.METADATA, (short) version, 5, "café");
       ByteBuf buffer = Unpooled.buffer();
@@ -36,7 +36,7 @@ class HeaderTest {
   }
 
   @Test
-  void knowsTheNameOfTheRequestBefore() {
+  void readsCorrectClientIdWhenGivenPreviousClientId() {
     for (String name : new String[] {"app-1", "app-2", "app", "", "café", "cafe"}) {
       for (String last : new String[] {"app-1", "", "café", "caf\u00c3\u00a9", "cafe"}) {
         RequestHeader header = new RequestHeader(ApiKey.METADATA, (short) 12, 5, name);
@@ -49,19 +49,21 @@ class HeaderTest {
   }
 
   @Test
-  void skipsTagsOfAHeaderAndRefusesLyingLengths() {
+  void skipsHeaderTagsAndRejectsInvalidLengths() {
     ByteBuf tagged = hex("0003000c000000090001" + "63" + "01" + "05" + "03" + "aabbcc" + "2a");
     assertEquals("c", RequestHeader.read(tagged).clientId());
     assertEquals(1, tagged.readableBytes());
     refused("RequestHeader: length: 8 (expected: <= 3)", "000300");
     refused("RequestHeader: length: 9 (expected: <= 1)", "000300000000000900" + "09" + "63");
-    refused("RequestHeader: apiKey: 99 (expected: a key that is served)", "0063000000000009ffff");
+    refused(
+        "RequestHeader: unknown API key: 99 (expected: a key that this broker supports)",
+        "0063000000000009ffff");
     refused(
         "RequestHeader: length: 127 (expected: <= 0)", "0003000c00000009ffff" + "01" + "05" + "7f");
   }
 
   @Test
-  void responseHeaderGainsTagsInVersionOne() {
+  void responseHeaderV1AddsTaggedFields() {
     ByteBuf buffer = Unpooled.buffer();
     new ResponseHeader(7).write(buffer, (short) 0);
     new ResponseHeader(8).write(buffer, (short) 1);

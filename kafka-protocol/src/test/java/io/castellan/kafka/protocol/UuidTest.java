@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class UuidTest {
 
   @Test
-  void textIsWhatStockWritesAndReads() {
+  void textFormMatchesApacheKafka() {
     Random random = new Random(1);
     for (int i = 0; i < 1000; i++) {
       Uuid uuid = new Uuid(random.nextLong(), random.nextLong());
@@ -23,7 +23,7 @@ class UuidTest {
   }
 
   @Test
-  void refusesTextThatIsNoUuid() {
+  void parseRejectsMalformedUuid() {
     assertThrows(IllegalArgumentException.class, () -> Uuid.parse("AAAA"));
     assertThrows(IllegalArgumentException.class, () -> Uuid.parse("AAAAAAAAAAAAAAAAAAAA//"));
   }

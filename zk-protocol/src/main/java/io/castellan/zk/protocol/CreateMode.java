@@ -2,24 +2,24 @@ package io.castellan.zk.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/** What kind of node a create request asks for; the code is the request's {@code flags} field. */
+/** The type of znode to create. The code is the {@code flags} field of a create request. */
 public enum CreateMode {
-  /** A node that stays until it is deleted. */
+  /** A znode that exists until it is explicitly deleted. */
   PERSISTENT(0, false, false, false, false),
-  /** A node that goes when its session closes. */
+  /** A znode that is deleted when its session closes. */
   EPHEMERAL(1, true, false, false, false),
-  /** A persistent node whose name gets a number. */
+  /** A persistent znode with a sequence number appended to its name. */
   PERSISTENT_SEQUENTIAL(2, false, true, false, false),
-  /** An ephemeral node whose name gets a number. */
+  /** An ephemeral znode with a sequence number appended to its name. */
   EPHEMERAL_SEQUENTIAL(3, true, true, false, false),
-  /** A node that the server deletes once its last child is gone. */
+  /** A znode that the server deletes after its last child is deleted. */
   CONTAINER(4, false, false, true, false),
   /**
-   * A persistent node that the server deletes when it has no children and has not changed for its
-   * time to live.
+   * A persistent znode that the server deletes if it has no children and is not modified within its
+   * TTL.
    */
   PERSISTENT_WITH_TTL(5, false, false, false, true),
-  /** As {@link #PERSISTENT_WITH_TTL}, with a number at the end of its name. */
+  /** A {@link #PERSISTENT_WITH_TTL} znode with a sequence number appended to its name. */
   PERSISTENT_SEQUENTIAL_WITH_TTL(6, false, true, false, true);
 
   private static final CreateMode[] BY_FLAGS = values();
@@ -43,27 +43,27 @@ public enum CreateMode {
     return flags;
   }
 
-  /** Returns whether the node goes with its session. */
+  /** Returns whether the znode is deleted when its session closes. */
   public boolean isEphemeral() {
     return ephemeral;
   }
 
-  /** Returns whether the server appends a number to the name. */
+  /** Returns whether the server appends a sequence number to the znode's name. */
   public boolean isSequential() {
     return sequential;
   }
 
-  /** Returns whether the node is a container. */
+  /** Returns whether this mode creates a container znode. */
   public boolean isContainer() {
     return container;
   }
 
-  /** Returns whether the node has a time to live. */
+  /** Returns whether this mode creates a znode with a TTL. */
   public boolean isTtl() {
     return ttl;
   }
 
-  /** Returns the mode that these flags stand for, or null when there is none. */
+  /** Returns the mode for the given flags, or null if they are invalid. */
   public static @Nullable CreateMode fromFlags(int flags) {
     return flags >= 0 && flags < BY_FLAGS.length ? BY_FLAGS[flags] : null;
   }

@@ -3,25 +3,25 @@ package io.castellan.zk.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a watch event tells. Servers send the four {@code NODE_} types; the others are made by
- * clients for their own callers.
+ * The type of a watch event. Servers send only the four {@code NODE_} types; clients generate the
+ * others locally.
  */
 public enum EventType {
-  /** The state of the session changed. */
+  /** The session state changed. */
   NONE(-1),
-  /** The node was created. */
+  /** The watched znode was created. */
   NODE_CREATED(1),
-  /** The node was deleted. */
+  /** The watched znode was deleted. */
   NODE_DELETED(2),
-  /** The node's data was replaced. */
+  /** The watched znode's data changed. */
   NODE_DATA_CHANGED(3),
-  /** A child was created or deleted. */
+  /** A child of the watched znode was created or deleted. */
   NODE_CHILDREN_CHANGED(4),
-  /** A data watch was taken back. */
+  /** A data watch was removed. */
   DATA_WATCH_REMOVED(5),
-  /** A child watch was taken back. */
+  /** A child watch was removed. */
   CHILD_WATCH_REMOVED(6),
-  /** A persistent watch was taken back. */
+  /** A persistent watch was removed. */
   PERSISTENT_WATCH_REMOVED(7);
 
   private final int code;
@@ -30,12 +30,12 @@ public enum EventType {
     this.code = code;
   }
 
-  /** Returns the number that stands for this type on the wire. */
+  /** Returns the wire code of this event type. */
   public int code() {
     return code;
   }
 
-  /** Returns the type with this number, or null when there is none. */
+  /** Returns the event type with the given wire code, or null if the code is unknown. */
   public static @Nullable EventType fromCode(int code) {
     for (EventType type : values()) {
       if (type.code == code) {

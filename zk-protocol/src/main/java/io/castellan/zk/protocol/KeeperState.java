@@ -2,24 +2,21 @@ package io.castellan.zk.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of a client's session as a watch event carries it. Servers only ever send {@link
- * #SYNC_CONNECTED}.
- */
+/** The session state carried in a watch event. Servers send only {@link #SYNC_CONNECTED}. */
 public enum KeeperState {
-  /** Not used by servers or clients any more. */
+  /** Deprecated in Apache ZooKeeper and no longer used. */
   UNKNOWN(-1),
-  /** No connection. */
+  /** The client is not connected to any server. */
   DISCONNECTED(0),
-  /** Not used by servers or clients any more. */
+  /** Deprecated in Apache ZooKeeper and no longer used. */
   NO_SYNC_CONNECTED(1),
-  /** Connected to a server that belongs to a quorum. */
+  /** The client is connected to a server that is part of a quorum. */
   SYNC_CONNECTED(3),
-  /** The credentials were refused. */
+  /** Client authentication failed. */
   AUTH_FAILED(4),
-  /** Connected to a server without a quorum, for reading. */
+  /** The client is connected to a read-only server, which has no quorum. */
   CONNECTED_READ_ONLY(5),
-  /** The SASL exchange is done. */
+  /** The client has completed SASL authentication. */
   SASL_AUTHENTICATED(6),
   /** The client has been closed. */
   CLOSED(7),
@@ -32,12 +29,12 @@ public enum KeeperState {
     this.code = code;
   }
 
-  /** Returns the number that stands for this state on the wire. */
+  /** Returns the wire code of this state. */
   public int code() {
     return code;
   }
 
-  /** Returns the state with this number, or null when there is none. */
+  /** Returns the state with the given wire code, or null if the code is unknown. */
   public static @Nullable KeeperState fromCode(int code) {
     for (KeeperState state : values()) {
       if (state.code == code) {

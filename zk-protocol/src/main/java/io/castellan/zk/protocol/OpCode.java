@@ -3,79 +3,81 @@ package io.castellan.zk.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of the client protocol and the types of transactions, which share one number
- * space.
+ * ZooKeeper's operation codes, which identify both client requests and transaction types.
  *
- * <p>Every constant carries its wire code. {@link #NOTIFICATION} is never a request, {@link #ERROR}
- * occurs only as a transaction and in the headers of a multi, {@link #DELETE_CONTAINER}, {@link
- * #CREATE_SESSION} are made by servers only.
+ * <p>{@link #NOTIFICATION} is never a request. {@link #ERROR} appears only as a transaction type
+ * and in multi headers. {@link #DELETE_CONTAINER} and {@link #CREATE_SESSION} are issued only by
+ * servers.
  */
 public enum OpCode {
-  /** A server's event; never a request. */
+  /** A watch notification from the server; never a request. */
   NOTIFICATION(0),
-  /** Creates a node and answers its path. */
+  /** Creates a znode and returns its path. */
   CREATE(1),
-  /** Deletes a node. */
+  /** Deletes a znode. */
   DELETE(2),
-  /** Answers a node's stat and may leave a watch, also on a node that is missing. */
+  /** Returns a znode's stat and optionally sets a watch, even if the znode does not exist. */
   EXISTS(3),
-  /** Answers a node's data and stat. */
+  /** Returns a znode's data and stat. */
   GET_DATA(4),
-  /** Replaces a node's data. */
+  /** Sets a znode's data. */
   SET_DATA(5),
-  /** Answers a node's access control list. */
+  /** Returns a znode's ACL. */
   GET_ACL(6),
-  /** Replaces a node's access control list. */
+  /** Sets a znode's ACL. */
   SET_ACL(7),
-  /** Answers the names of a node's children. */
+  /** Returns the names of a znode's children. */
   GET_CHILDREN(8),
   /** Waits until this server has caught up with the leader. */
   SYNC(9),
   /** Keeps a session alive. */
   PING(11),
-  /** Answers the names of a node's children and its stat. */
+  /** Returns a znode's stat and the names of its children. */
   GET_CHILDREN2(12),
-  /** Compares a node's version; inside a multi only. */
+  /** Checks a znode's version; valid only inside a multi. */
   CHECK(13),
-  /** Several writes that happen together or not at all. */
+  /** Applies several writes atomically. */
   MULTI(14),
-  /** Creates a node and answers its path and stat. */
+  /** Creates a znode and returns its path and stat. */
   CREATE2(15),
   /** Changes the ensemble's configuration. */
   RECONFIG(16),
-  /** Asks whether this connection holds a watch. */
+  /** Checks whether this connection has a watch on a path. */
   CHECK_WATCHES(17),
-  /** Drops watches of this connection. */
+  /** Removes this connection's watches on a path. */
   REMOVE_WATCHES(18),
-  /** Creates a container node. */
+  /** Creates a container znode. */
   CREATE_CONTAINER(19),
-  /** Deletes an empty container or an expired TTL node; servers only. */
+  /** Deletes an empty container or an expired TTL znode; issued only by servers. */
   DELETE_CONTAINER(20),
-  /** Creates a node with a time to live. */
+  /** Creates a znode with a TTL. */
   CREATE_TTL(21),
-  /** Several reads in one request, each with its own outcome. */
+  /** Performs several reads in one request, each with its own result. */
   MULTI_READ(22),
-  /** Adds an identity to the connection. */
+  /** Authenticates the connection with an additional identity. */
   AUTH(100),
-  /** Leaves watches again after a reconnect. */
+  /** Restores the client's watches after a reconnect. */
   SET_WATCHES(101),
-  /** One step of a SASL exchange. */
+  /** Performs one step of a SASL exchange. */
   SASL(102),
-  /** Lists the session's ephemeral nodes. */
+  /** Lists the session's ephemeral znodes. */
   GET_EPHEMERALS(103),
-  /** Counts all descendants of a node. */
+  /** Counts all descendants of a znode. */
   GET_ALL_CHILDREN_NUMBER(104),
-  /** Leaves watches again after a reconnect, persistent ones included. */
+  /** Restores the client's watches after a reconnect, including persistent watches. */
   SET_WATCHES2(105),
-  /** Leaves a persistent watch. */
+  /** Adds a persistent watch. */
   ADD_WATCH(106),
-  /** Lists the connection's identities. */
+  /** Lists the connection's authenticated identities. */
   WHO_AM_I(107),
-  /** Opens a session; never sent by clients, whose first frame stands for it. */
+  /**
+   * Creates a session. Clients never send this code; the server derives it from their connect
+   * request.
+   */
   CREATE_SESSION(-10),
-  /** Closes a session and deletes its ephemeral nodes. */
+  /** Closes a session and deletes its ephemeral znodes. */
   CLOSE_SESSION(-11),
-  /** A transaction that failed when it was planned and changes nothing. */
+  /** The transaction type of a write that failed validation on the leader and changes nothing. */
   ERROR(-1);
 
   private static final int LOWEST = -11;
@@ -93,12 +95,12 @@ public enum OpCode {
     this.code = code;
   }
 
-  /** Returns the number that stands for this operation on the wire and in the log. */
+  /** Returns the code of this operation, as used on the wire and in the transaction log. */
   public int code() {
     return code;
   }
 
-  /** Returns the operation with this number, or null when there is none. */
+  /** Returns the operation with the given code, or null if the code is unknown. */
   public static @Nullable OpCode fromCode(int code) {
     int index = code - LOWEST;
     return index >= 0 && index < BY_CODE.length ? BY_CODE[index] : null;

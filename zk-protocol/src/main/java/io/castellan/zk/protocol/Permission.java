@@ -1,19 +1,21 @@
 package io.castellan.zk.protocol;
 
-/** The permissions of an access control list entry; each is one bit of its {@code perms} field. */
+/**
+ * The permissions that an ACL entry can grant. Each is one bit of the entry's {@code perms} field.
+ */
 public enum Permission {
-  /** May read data and list children. */
+  /** Allows reading a znode's data and listing its children. */
   READ(1),
-  /** May replace data. */
+  /** Allows setting a znode's data. */
   WRITE(2),
-  /** May create children. */
+  /** Allows creating child znodes. */
   CREATE(4),
-  /** May delete children. */
+  /** Allows deleting child znodes. */
   DELETE(8),
-  /** May replace the access control list. */
+  /** Allows setting a znode's ACL. */
   ADMIN(16);
 
-  /** All permissions together. */
+  /** The bit mask of all permissions. */
   public static final int ALL = 31;
 
   private final int bit;

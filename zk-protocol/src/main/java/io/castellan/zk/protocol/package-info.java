@@ -1,15 +1,14 @@
 /**
- * ZooKeeper's protocol: the bytes that cross its sockets and the bytes that lie in its files, as
- * records.
+ * ZooKeeper's wire protocol and file formats, modeled as Java records.
  *
- * <p>This package holds the enumerations with their wire codes. Its rooms: {@code jute} the
- * primitive encoding, {@code data} the records that others share, {@code message} what clients and
- * servers say, {@code txn} what the log holds, {@code quorum} what servers say to one another,
- * {@code net} the framing for Netty.
+ * <p>This package holds the enums and their wire codes. The subpackages are {@code jute} (primitive
+ * encoding), {@code data} (shared records), {@code message} (client requests and responses), {@code
+ * txn} (transaction log entries), {@code quorum} (server-to-server messages) and {@code net} (Netty
+ * framing).
  *
- * <p>Nothing here decides anything: no clock, no thread, no file. A lookup by code answers null
- * when the code is unknown, because only the caller knows what an unknown code means: a closed
- * connection, an error reply, or a file that must not be touched.
+ * <p>The module contains no server logic and uses no clocks, threads or files. Lookups by code
+ * return null for an unknown code, because only the caller knows whether to close the connection,
+ * return an error or leave a file untouched.
  */
 @NullMarked
 package io.castellan.zk.protocol;

@@ -77,13 +77,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every record, with random values, as stock writes it: read here, written here, and read by stock
- * again.
+ * Tests every Jute record with random values: Apache ZooKeeper serializes it, Castellan reads and
+ * rewrites it, and Apache ZooKeeper reads the result.
  */
 class StockRecordsTest {
   private static final int ROUNDS = 200;
 
-  /** A stock record and ours. */
+  /** An Apache ZooKeeper record class and the reader and writer of its Castellan equivalent. */
   record Pair(
       String stock, Function<JuteReader, Object> read, BiConsumer<Object, JuteWriter> write) {
     @Override
@@ -323,7 +323,7 @@ class StockRecordsTest {
 
   @ParameterizedTest
   @MethodSource("pairs")
-  void writesWhatStockWrites(Pair pair) throws Exception {
+  void serializesSameBytesAsApacheZooKeeper(Pair pair) throws Exception {
     long seed = new Random().nextLong();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
@@ -339,17 +339,17 @@ class StockRecordsTest {
 
   @ParameterizedTest
   @MethodSource("pairs")
-  void refusesWhatEndsEarlyOrLies(Pair pair) throws Exception {
+  void rejectsTruncatedRecordsAndInvalidLengths(Pair pair) throws Exception {
     long seed = new Random().nextLong();
     byte[] whole = bytes(fill(stockClass(pair), new Random(seed)));
     int refused = 0;
     for (int size = 0; size < whole.length; size++) {
       byte[] cut = Arrays.copyOf(whole, size);
-      // What can be read from less is a shorter, older form of the same record, and is written so
-      // or with its default.
+      // A truncated record that still parses is an older, shorter form. It is written back in that
+      // form or with a default value.
       try {
         byte[] again = rewrite(pair, cut);
-        // Of an early end inside a create's last field, up to three bytes are passed over.
+        // If a create is truncated inside its last field, up to three bytes are ignored.
         int compared = Math.max(0, size - 3);
         assertArrayEquals(
             Arrays.copyOf(cut, compared), Arrays.copyOf(again, compared), "seed " + seed);
@@ -364,7 +364,7 @@ class StockRecordsTest {
           lying[at + i] = (byte) (lie >>> (24 - 8 * i));
         }
         try {
-          // Bytes that are no UTF-8 become three each; nothing else can grow.
+          // Only invalid UTF-8 can grow the output, by expanding each byte to three.
           int size = rewrite(pair, lying).length;
           assertTrue(size <= 3 * whole.length + 16, "seed " + seed + " size " + size);
         } catch (JuteException expected) {
@@ -424,12 +424,12 @@ class StockRecordsTest {
     } else if (type instanceof Class<?> record && Record.class.isAssignableFrom(record)) {
       return fill(record, random);
     }
-    return fail("type " + type);
+    return fail("Unsupported field type " + type);
   }
 
   /**
-   * Of the Basic Multilingual Plane, without surrogates: others do not survive the stock encoding
-   * either.
+   * Returns a random string without surrogates, which do not round-trip through Apache ZooKeeper's
+   * encoding.
    */
   private static String text(Random random) {
     StringBuilder text = new StringBuilder("/");

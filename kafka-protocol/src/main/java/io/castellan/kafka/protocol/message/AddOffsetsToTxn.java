@@ -4,32 +4,30 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Api;
 
 /**
- * Register the offsets partition of a group with the transaction.
+ * Adds a consumer group's {@code __consumer_offsets} partition to a transaction.
  *
- * <p>Key 25, versions 0 to 4, flexible since 3. Sent by clients.
+ * <p>API key 25, versions 0 to 4, flexible since version 3. Sent by clients.
  */
 public final class AddOffsetsToTxn {
 
   private AddOffsetsToTxn() {}
 
   /**
-   * What is asked.
+   * The AddOffsetsToTxn request.
    *
-   * @param transactionalId the id that the producer's transactions go by
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
-   * @param groupId the group's id
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
    */
   @Api(ApiKey.ADD_OFFSETS_TO_TXN)
   public record Request(
       String transactionalId, long producerId, short producerEpoch, String groupId) {}
 
   /**
-   * What is answered.
+   * The AddOffsetsToTxn response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.ADD_OFFSETS_TO_TXN)
   public record Response(int throttleTimeMs, short errorCode) {}

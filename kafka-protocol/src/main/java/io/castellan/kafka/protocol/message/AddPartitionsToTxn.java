@@ -8,21 +8,19 @@ import io.castellan.kafka.protocol.schema.Until;
 import java.util.List;
 
 /**
- * Register partitions with the transaction; v4+ only brokers (batched, VerifyOnly).
+ * Adds partitions to a transaction. Versions 4 and later are sent only by brokers, and add batching
+ * and verify-only mode.
  *
- * <p>Key 24, versions 0 to 5, flexible since 3. Sent by clients and brokers.
+ * <p>API key 24, versions 0 to 5, flexible since version 3. Sent by clients and brokers.
  */
 public final class AddPartitionsToTxn {
 
   private AddPartitionsToTxn() {}
 
   /**
-   * What is asked.
+   * The AddPartitionsToTxn request.
    *
-   * @param transactions one per transaction
-   * @param v3AndBelowTransactionalId the id that the producer's transactions go by
-   * @param v3AndBelowProducerId the producer's id
-   * @param v3AndBelowProducerEpoch the producer's epoch
+   * @param transactions one entry per transaction
    * @param v3AndBelowTopics the topics to add, each with its partitions
    */
   @Api(ApiKey.ADD_PARTITIONS_TO_TXN)
@@ -34,13 +32,12 @@ public final class AddPartitionsToTxn {
       @Until(4) List<Topic> v3AndBelowTopics) {
 
     /**
-     * A transaction.
+     * The per-transaction data of the AddPartitionsToTxn request.
      *
-     * @param transactionalId the id that the producer's transactions go by
-     * @param producerId the producer's id, or -1
-     * @param producerEpoch the epoch that fences older instances of the producer, or -1
-     * @param verifyOnly whether to check only that the partitions belong to the transaction
-     * @param topics the topics, each with its partitions
+     * @param producerId the producer id, or -1
+     * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
+     * @param verifyOnly whether to only verify that the partitions are in the transaction, without
+     *     adding them
      */
     public record Transaction(
         String transactionalId,
@@ -50,22 +47,21 @@ public final class AddPartitionsToTxn {
         List<Topic> topics) {}
 
     /**
-     * A topic.
+     * The per-topic data of the AddPartitionsToTxn request.
      *
-     * @param name the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record Topic(String name, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The AddPartitionsToTxn response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param resultsByTransaction one outcome per transaction
-   * @param resultsByTopicV3AndBelow one outcome per topic
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param resultsByTransaction one result per transaction
+   * @param resultsByTopicV3AndBelow one result per topic
    */
   @Api(ApiKey.ADD_PARTITIONS_TO_TXN)
   public record Response(
@@ -75,26 +71,23 @@ public final class AddPartitionsToTxn {
       @Until(4) List<TopicResult> resultsByTopicV3AndBelow) {
 
     /**
-     * A transaction.
+     * The per-transaction data of the AddPartitionsToTxn response.
      *
-     * @param transactionalId the id that the producer's transactions go by
-     * @param topicResults one outcome per topic
+     * @param topicResults one result per topic
      */
     public record Result(String transactionalId, List<TopicResult> topicResults) {}
 
     /**
-     * A topic.
+     * The per-topic data of the AddPartitionsToTxn response.
      *
-     * @param name the topic's name
-     * @param resultsByPartition one outcome per partition
+     * @param resultsByPartition one result per partition
      */
     public record TopicResult(String name, List<PartitionResult> resultsByPartition) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AddPartitionsToTxn response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param partitionErrorCode what went wrong, or 0; see ErrorCode
+     * @param partitionErrorCode the {@code ErrorCode}, or 0 on success
      */
     public record PartitionResult(int partitionIndex, short partitionErrorCode) {}
   }

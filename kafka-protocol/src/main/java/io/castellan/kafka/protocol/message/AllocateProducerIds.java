@@ -5,31 +5,30 @@ import io.castellan.kafka.protocol.schema.Api;
 import io.castellan.kafka.protocol.schema.Default;
 
 /**
- * Next block of 1000 producer ids.
+ * Allocates the next block of 1000 producer ids.
  *
- * <p>Key 67, version 0, flexible since 0. Sent by brokers, to the controller.
+ * <p>API key 67, version 0, flexible since version 0. Sent by brokers to the controller.
  */
 public final class AllocateProducerIds {
 
   private AllocateProducerIds() {}
 
   /**
-   * What is asked.
+   * The AllocateProducerIds request.
    *
-   * @param brokerId the broker's id
-   * @param brokerEpoch the epoch that the broker registered with
+   * @param brokerEpoch the broker epoch
    */
   @Api(ApiKey.ALLOCATE_PRODUCER_IDS)
   public record Request(int brokerId, @Default("-1") long brokerEpoch) {}
 
   /**
-   * What is answered.
+   * The AllocateProducerIds response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    * @param producerIdStart the first producer id of the block
-   * @param producerIdLen how many producer ids the block has
+   * @param producerIdLen the number of producer ids in the block
    */
   @Api(ApiKey.ALLOCATE_PRODUCER_IDS)
   public record Response(

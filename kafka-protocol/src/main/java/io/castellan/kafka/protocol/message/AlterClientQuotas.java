@@ -6,74 +6,74 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Alter quotas.
+ * Alters client quotas.
  *
- * <p>Key 49, versions 0 to 1, flexible since 1. Sent by administrative clients.
+ * <p>API key 49, versions 0 to 1, flexible since version 1. Sent by admin clients.
  */
 public final class AlterClientQuotas {
 
   private AlterClientQuotas() {}
 
   /**
-   * What is asked.
+   * The AlterClientQuotas request.
    *
-   * @param entries one per quota entity
-   * @param validateOnly whether to check only, and change nothing
+   * @param entries one entry per quota entity
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.ALTER_CLIENT_QUOTAS)
   public record Request(List<EntryData> entries, boolean validateOnly) {
 
     /**
-     * A quota entity and its quotas.
+     * The per-entity data of the AlterClientQuotas request.
      *
-     * @param entity the parts that the entity is made of
-     * @param ops the changes
+     * @param entity the components of the quota entity
+     * @param ops the quota changes to apply
      */
     public record EntryData(List<EntityData> entity, List<OpData> ops) {}
 
     /**
-     * A part of a quota entity.
+     * One component (user, client id or IP address) of a quota entity.
      *
-     * @param entityType the kind of entity: user, client-id or ip
-     * @param entityName the name of the entity; null for the default
+     * @param entityType the entity type: user, client-id or ip
+     * @param entityName the name of the entity, or null for the default
      */
     public record EntityData(String entityType, @Nullable String entityName) {}
 
     /**
-     * A change of one quota.
+     * An operation that sets or removes one quota.
      *
      * @param key the quota's name, such as producer_byte_rate
-     * @param value the limit; ignored when it is removed
-     * @param remove whether to remove the quota; else set it
+     * @param value the quota value; ignored if {@code remove} is set
+     * @param remove true to remove the quota, false to set it
      */
     public record OpData(String key, double value, boolean remove) {}
   }
 
   /**
-   * What is answered.
+   * The AlterClientQuotas response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param entries one per quota entity
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param entries one entry per quota entity
    */
   @Api(ApiKey.ALTER_CLIENT_QUOTAS)
   public record Response(int throttleTimeMs, List<EntryData> entries) {
 
     /**
-     * A quota entity and its quotas.
+     * The per-entity data of the AlterClientQuotas response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param entity the parts that the entity is made of
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param entity the components of the quota entity
      */
     public record EntryData(
         short errorCode, @Nullable String errorMessage, List<EntityData> entity) {}
 
     /**
-     * A part of a quota entity.
+     * One component (user, client id or IP address) of a quota entity.
      *
-     * @param entityType the kind of entity: user, client-id or ip
-     * @param entityName the name of the entity; null for the default
+     * @param entityType the entity type: user, client-id or ip
+     * @param entityName the name of the entity, or null for the default
      */
     public record EntityData(String entityType, @Nullable String entityName) {}
   }

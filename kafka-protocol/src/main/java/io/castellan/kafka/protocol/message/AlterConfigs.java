@@ -6,58 +6,53 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replace the whole config of a resource (deprecated).
+ * Replaces the whole config of a resource. Deprecated in favor of IncrementalAlterConfigs.
  *
- * <p>Key 33, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 33, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class AlterConfigs {
 
   private AlterConfigs() {}
 
   /**
-   * What is asked.
+   * The AlterConfigs request.
    *
-   * @param resources the resources, each with what is asked or told of it
-   * @param validateOnly whether to check only, and change nothing
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.ALTER_CONFIGS)
   public record Request(List<Resource> resources, boolean validateOnly) {
 
     /**
-     * A resource.
+     * The per-resource data of the AlterConfigs request.
      *
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
-     * @param configs names and values of the configuration
+     * @param resourceType the resource type code
      */
     public record Resource(byte resourceType, String resourceName, List<AlterableConfig> configs) {}
 
     /**
-     * A setting.
+     * A config entry in the AlterConfigs request.
      *
-     * @param name the setting's name
-     * @param value the value; null to remove the setting
+     * @param value the config value, or null to remove it
      */
     public record AlterableConfig(String name, @Nullable String value) {}
   }
 
   /**
-   * What is answered.
+   * The AlterConfigs response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param responses one result per requested item
    */
   @Api(ApiKey.ALTER_CONFIGS)
   public record Response(int throttleTimeMs, List<ResourceResponse> responses) {
 
     /**
-     * A resource.
+     * The per-resource data of the AlterConfigs response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param resourceType the resource type code
      */
     public record ResourceResponse(
         short errorCode, @Nullable String errorMessage, byte resourceType, String resourceName) {}

@@ -10,30 +10,26 @@ import io.castellan.kafka.protocol.schema.Until;
 import java.util.List;
 
 /**
- * Leader proposes a new ISR (AlterIsr in 2.7).
+ * Proposes a new ISR on behalf of a partition leader. Named AlterIsr in Kafka 2.7.
  *
- * <p>Key 56, versions 0 to 3, flexible since 0. Sent by brokers, to the controller.
+ * <p>API key 56, versions 0 to 3, flexible since version 0. Sent by brokers to the controller.
  */
 public final class AlterPartition {
 
   private AlterPartition() {}
 
   /**
-   * What is asked.
+   * The AlterPartition request.
    *
-   * @param brokerId the broker's id
-   * @param brokerEpoch the zxid that the broker registered with, or -1
-   * @param topics the topics, each with its partitions
+   * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
    */
   @Api(ApiKey.ALTER_PARTITION)
   public record Request(int brokerId, @Default("-1") long brokerEpoch, List<TopicData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the AlterPartition request.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicData(
         @Until(2) @Ignorable String topicName,
@@ -41,15 +37,15 @@ public final class AlterPartition {
         List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterPartition request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param newIsr the replicas that are in sync
-     * @param newIsrWithEpochs the replicas that are in sync, with their brokers' epochs (KIP-903)
-     * @param leaderRecoveryState 1 while the leader recovers from an unclean election, else 0
-     * @param partitionEpoch the version of the partition's state; the version of its znode under
-     *     ZooKeeper
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param newIsr the in-sync replicas
+     * @param newIsrWithEpochs the in-sync replicas with their broker epochs (KIP-903)
+     * @param leaderRecoveryState 1 while the leader is recovering from an unclean election,
+     *     otherwise 0
+     * @param partitionEpoch the partition epoch, which in ZooKeeper mode is the version of the
+     *     partition state znode
      */
     public record PartitionData(
         int partitionIndex,
@@ -60,31 +56,27 @@ public final class AlterPartition {
         int partitionEpoch) {}
 
     /**
-     * A replica that is in sync, and its broker's epoch.
+     * An ISR member and its broker epoch.
      *
-     * @param brokerId the broker's id
-     * @param brokerEpoch the zxid that the broker registered with, or -1
+     * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
      */
     public record BrokerState(int brokerId, @Default("-1") long brokerEpoch) {}
   }
 
   /**
-   * What is answered.
+   * The AlterPartition response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.ALTER_PARTITION)
   public record Response(int throttleTimeMs, short errorCode, List<TopicData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the AlterPartition response.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicData(
         @Until(2) @Ignorable String topicName,
@@ -92,16 +84,16 @@ public final class AlterPartition {
         List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterPartition response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param isr the replicas that are in sync
-     * @param leaderRecoveryState 1 while the leader recovers from an unclean election, else 0
-     * @param partitionEpoch the version of the partition's state; the version of its znode under
-     *     ZooKeeper
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param isr the in-sync replicas
+     * @param leaderRecoveryState 1 while the leader is recovering from an unclean election,
+     *     otherwise 0
+     * @param partitionEpoch the partition epoch, which in ZooKeeper mode is the version of the
+     *     partition state znode
      */
     public record PartitionData(
         int partitionIndex,

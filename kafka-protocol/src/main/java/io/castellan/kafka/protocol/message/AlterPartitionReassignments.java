@@ -9,20 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Start, change or cancel (null) reassignments.
+ * Starts, changes or cancels partition reassignments.
  *
- * <p>Key 45, versions 0 to 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 45, versions 0 to 1, flexible since version 0. Sent by admin clients.
  */
 public final class AlterPartitionReassignments {
 
   private AlterPartitionReassignments() {}
 
   /**
-   * What is asked.
+   * The AlterPartitionReassignments request.
    *
-   * @param timeoutMs how long the broker may take, in milliseconds
-   * @param allowReplicationFactorChange whether the number of replicas may change
-   * @param topics the topics, each with its partitions
+   * @param timeoutMs the maximum time to wait for the operation to complete
+   * @param allowReplicationFactorChange whether the reassignment may change the replication factor
    */
   @Api(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
   public record Request(
@@ -30,33 +29,27 @@ public final class AlterPartitionReassignments {
       @Since(1) @Default("true") boolean allowReplicationFactorChange,
       List<ReassignableTopic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the AlterPartitionReassignments request. */
     public record ReassignableTopic(String name, List<ReassignablePartition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterPartitionReassignments request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param replicas the replicas to have in the end; null to cancel
+     * @param replicas the target replicas, or null to cancel the reassignment
      */
     public record ReassignablePartition(
         int partitionIndex, @Default("null") @Nullable List<Integer> replicas) {}
   }
 
   /**
-   * What is answered.
+   * The AlterPartitionReassignments response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param allowReplicationFactorChange whether the number of replicas may change
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param allowReplicationFactorChange whether the reassignment may change the replication factor
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param responses one result per requested item
    */
   @Api(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
   public record Response(
@@ -66,21 +59,15 @@ public final class AlterPartitionReassignments {
       @Nullable String errorMessage,
       List<ReassignableTopicResponse> responses) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the AlterPartitionReassignments response. */
     public record ReassignableTopicResponse(
         String name, List<ReassignablePartitionResponse> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterPartitionReassignments response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record ReassignablePartitionResponse(
         int partitionIndex, short errorCode, @Nullable String errorMessage) {}

@@ -5,63 +5,55 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * Move replicas between log dirs of this broker.
+ * Moves replicas between the log directories of one broker.
  *
- * <p>Key 34, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 34, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class AlterReplicaLogDirs {
 
   private AlterReplicaLogDirs() {}
 
   /**
-   * What is asked.
+   * The AlterReplicaLogDirs request.
    *
-   * @param dirs the log directories, each with what moves there
+   * @param dirs the destination log directories
    */
   @Api(ApiKey.ALTER_REPLICA_LOG_DIRS)
   public record Request(List<AlterReplicaLogDir> dirs) {
 
     /**
-     * A log directory and what moves there.
+     * A destination log directory and the replicas to move to it.
      *
      * @param path the directory's absolute path
-     * @param topics the topics, each with its partitions
      */
     public record AlterReplicaLogDir(String path, List<AlterReplicaLogDirTopic> topics) {}
 
     /**
-     * A topic.
+     * The per-topic data of the AlterReplicaLogDirs request.
      *
-     * @param name the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record AlterReplicaLogDirTopic(String name, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The AlterReplicaLogDirs response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.ALTER_REPLICA_LOG_DIRS)
   public record Response(int throttleTimeMs, List<AlterReplicaLogDirTopicResult> results) {
 
-    /**
-     * A topic.
-     *
-     * @param topicName the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the AlterReplicaLogDirs response. */
     public record AlterReplicaLogDirTopicResult(
         String topicName, List<AlterReplicaLogDirPartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterReplicaLogDirs response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record AlterReplicaLogDirPartitionResult(int partitionIndex, short errorCode) {}
   }

@@ -8,48 +8,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reset share group offsets.
+ * Resets the start offsets of a share group.
  *
- * <p>Key 91, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 91, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class AlterShareGroupOffsets {
 
   private AlterShareGroupOffsets() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The AlterShareGroupOffsets request. */
   @Api(ApiKey.ALTER_SHARE_GROUP_OFFSETS)
   public record Request(String groupId, List<Topic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param topicName the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the AlterShareGroupOffsets request. */
     public record Topic(String topicName, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterShareGroupOffsets request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param startOffset the first offset that is still to be delivered, or -1
+     * @param startOffset the share-partition start offset, or -1
      */
     public record Partition(int partitionIndex, long startOffset) {}
   }
 
   /**
-   * What is answered.
+   * The AlterShareGroupOffsets response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param responses one result per requested item
    */
   @Api(ApiKey.ALTER_SHARE_GROUP_OFFSETS)
   public record Response(
@@ -59,20 +48,17 @@ public final class AlterShareGroupOffsets {
       List<Topic> responses) {
 
     /**
-     * A topic.
+     * The per-topic data of the AlterShareGroupOffsets response.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(String topicName, Uuid topicId, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the AlterShareGroupOffsets response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Partition(
         int partitionIndex, short errorCode, @Default("null") @Nullable String errorMessage) {}

@@ -7,16 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Upsert/delete SCRAM credentials (client sends the salted password).
+ * Creates, updates or deletes SCRAM credentials. The client sends the salted password.
  *
- * <p>Key 51, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 51, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class AlterUserScramCredentials {
 
   private AlterUserScramCredentials() {}
 
   /**
-   * What is asked.
+   * The AlterUserScramCredentials request.
    *
    * @param deletions the credentials to delete
    * @param upsertions the credentials to add or replace
@@ -26,20 +26,18 @@ public final class AlterUserScramCredentials {
       List<ScramCredentialDeletion> deletions, List<ScramCredentialUpsertion> upsertions) {
 
     /**
-     * Credentials to delete.
+     * A SCRAM credential to delete.
      *
-     * @param name the user's name
      * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
      */
     public record ScramCredentialDeletion(String name, byte mechanism) {}
 
     /**
-     * Credentials to add or replace.
+     * A SCRAM credential to add or replace.
      *
-     * @param name the user's name
      * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
-     * @param iterations how many rounds the password was hashed
-     * @param salt the random bytes that the password was hashed with
+     * @param iterations the SCRAM iteration count
+     * @param salt the random salt used to hash the password
      * @param saltedPassword the hashed password; the password itself is never sent
      */
     public record ScramCredentialUpsertion(
@@ -47,21 +45,20 @@ public final class AlterUserScramCredentials {
   }
 
   /**
-   * What is answered.
+   * The AlterUserScramCredentials response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS)
   public record Response(int throttleTimeMs, List<Result> results) {
 
     /**
-     * An outcome.
+     * The result for one user.
      *
-     * @param user the user's name
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Result(String user, short errorCode, @Nullable String errorMessage) {}
   }

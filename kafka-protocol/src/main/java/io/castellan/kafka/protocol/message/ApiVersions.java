@@ -10,21 +10,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supported versions and features; also before authentication.
+ * Returns the API versions and features that the broker supports. Allowed before authentication.
  *
- * <p>Key 18, versions 0 to 5, flexible since 3. Sent by clients.
+ * <p>API key 18, versions 0 to 5, flexible since version 3. Sent by clients.
  */
 public final class ApiVersions {
 
   private ApiVersions() {}
 
   /**
-   * What is asked.
+   * The ApiVersions request.
    *
    * @param clientSoftwareName the client library's name (KIP-511)
    * @param clientSoftwareVersion the client library's version (KIP-511)
-   * @param clusterId the cluster that the client means, or null
-   * @param nodeId the broker that the client means, or -1
+   * @param clusterId the cluster id that the client expects, or null
+   * @param nodeId the broker id that the client expects, or -1
    */
   @Api(ApiKey.API_VERSIONS)
   public record Request(
@@ -34,15 +34,15 @@ public final class ApiVersions {
       @Since(5) @Ignorable @Default("-1") int nodeId) {}
 
   /**
-   * What is answered.
+   * The ApiVersions response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param apiKeys the requests that are served
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param supportedFeatures the features that the broker could use (KIP-584)
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param apiKeys the supported APIs
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param supportedFeatures the features that the broker supports (KIP-584)
    * @param finalizedFeaturesEpoch the version of the finalized features, or -1
-   * @param finalizedFeatures the features that the cluster uses
+   * @param finalizedFeatures the cluster-wide finalized features
    * @param zkMigrationReady whether a KRaft controller is ready to take over from ZooKeeper
    */
   @Api(ApiKey.API_VERSIONS)
@@ -56,27 +56,25 @@ public final class ApiVersions {
       @Since(3) @Tag(3) @Ignorable boolean zkMigrationReady) {
 
     /**
-     * A request and its versions.
+     * An API key and the range of versions that the broker supports for it.
      *
-     * @param apiKey the key of the request
+     * @param apiKey the numeric API key
      * @param minVersion the lowest version, inclusive
      * @param maxVersion the highest version, inclusive
      */
     public record ApiVersion(short apiKey, short minVersion, short maxVersion) {}
 
     /**
-     * A feature that the broker could use.
+     * A feature that the broker supports, with its version range.
      *
-     * @param name the feature's name
      * @param minVersion the lowest level, inclusive
      * @param maxVersion the highest level, inclusive
      */
     public record SupportedFeatureKey(String name, short minVersion, short maxVersion) {}
 
     /**
-     * A feature that the cluster uses.
+     * A finalized cluster-wide feature, with its version levels.
      *
-     * @param name the feature's name
      * @param maxVersionLevel the highest level, inclusive
      * @param minVersionLevel the lowest level, inclusive
      */

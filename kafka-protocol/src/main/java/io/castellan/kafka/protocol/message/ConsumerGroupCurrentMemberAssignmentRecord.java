@@ -7,22 +7,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member of a KIP-848 group has now, as {@code __consumer_offsets} keeps it. The int16
- * version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the current assignment of a KIP-848 consumer
+ * group member. The int16 version that precedes the key and the value is not part of these schemas.
  */
 public final class ConsumerGroupCurrentMemberAssignmentRecord {
   private ConsumerGroupCurrentMemberAssignmentRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 8, last = 8)
   public record Key(String groupId, String memberId) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param memberEpoch the epoch that the member is expected to bring
-   * @param previousMemberEpoch which it may bring instead, if the last answer was lost
-   * @param state 0 stable, 1 has partitions to give up, 2 waits for partitions of others
+   * @param memberEpoch the epoch expected in the member's next heartbeat
+   * @param previousMemberEpoch the previous epoch, also accepted in case the last heartbeat
+   *     response was lost
+   * @param state 0 stable, 1 has partitions to revoke, 2 is waiting for other members to release
+   *     partitions
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(
@@ -33,10 +35,10 @@ public final class ConsumerGroupCurrentMemberAssignmentRecord {
       List<TopicPartitions> partitionsPendingRevocation) {
 
     /**
-     * Partitions of one topic.
+     * The assigned partitions of one topic.
      *
-     * @param assignmentEpochs for each partition, the epoch in which the member got it; empty
-     *     before 4.2, or null
+     * @param assignmentEpochs the epoch at which each partition was assigned to the member; empty
+     *     or null before Kafka 4.2
      */
     public record TopicPartitions(
         Uuid topicId, List<Integer> partitions, @Tag(0) @Nullable List<Integer> assignmentEpochs) {}

@@ -10,47 +10,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describe KIP-848 groups.
+ * Describes KIP-848 consumer groups.
  *
- * <p>Key 69, versions 0 to 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 69, versions 0 to 1, flexible since version 0. Sent by admin clients.
  */
 public final class ConsumerGroupDescribe {
 
   private ConsumerGroupDescribe() {}
 
   /**
-   * What is asked.
+   * The ConsumerGroupDescribe request.
    *
    * @param groupIds the ids of the groups
-   * @param includeAuthorizedOperations whether the answer tells which operations the client may
-   *     perform
+   * @param includeAuthorizedOperations whether to include the client's authorized operations in the
+   *     response
    */
   @Api(ApiKey.CONSUMER_GROUP_DESCRIBE)
   public record Request(List<String> groupIds, boolean includeAuthorizedOperations) {}
 
   /**
-   * What is answered.
+   * The ConsumerGroupDescribe response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.CONSUMER_GROUP_DESCRIBE)
   public record Response(int throttleTimeMs, List<DescribedGroup> groups) {
 
     /**
-     * A group.
+     * The per-group data of the ConsumerGroupDescribe response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param groupId the group's id
-     * @param groupState the state of the group, by name
-     * @param groupEpoch the epoch that rises with each change of members, subscriptions or topics
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param groupState the name of the group's state
+     * @param groupEpoch the group epoch, bumped whenever members, subscriptions or topics change
      * @param assignmentEpoch the group epoch that the target assignment was computed for
-     * @param assignorName the assignor that computed the target
-     * @param members the members of the group
-     * @param authorizedOperations a bit for each operation that the client may perform; the lowest
-     *     int when not asked for
+     * @param assignorName the assignor that computed the target assignment
+     * @param authorizedOperations a bit field of the client's authorized operations, or {@code
+     *     Integer.MIN_VALUE} if not requested
      */
     public record DescribedGroup(
         short errorCode,
@@ -64,18 +61,17 @@ public final class ConsumerGroupDescribe {
         @Default("-2147483648") int authorizedOperations) {}
 
     /**
-     * A member of a group.
+     * A group member in the ConsumerGroupDescribe response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param instanceId the id of a static member, or null
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param instanceId the {@code group.instance.id} of a static member, or null
      * @param rackId the member's rack, or null
-     * @param memberEpoch the epoch of the assignment that the member has reached
-     * @param clientId the name that the client gives itself
+     * @param memberEpoch the member's current epoch
      * @param clientHost the address that the member connects from
-     * @param subscribedTopicNames the names that the member subscribes to; null when unchanged
-     * @param subscribedTopicRegex the regular expression over topic names, or null
-     * @param assignment what the member is to consume
-     * @param targetAssignment what the member shall have in the end
+     * @param subscribedTopicNames the subscribed topic names
+     * @param subscribedTopicRegex the subscription regex, or null
+     * @param assignment the member's current assignment
+     * @param targetAssignment the member's target assignment
      * @param memberType 0 classic, 1 consumer, -1 unknown
      */
     public record Member(
@@ -91,19 +87,14 @@ public final class ConsumerGroupDescribe {
         Assignment targetAssignment,
         @Since(1) @Ignorable @Default("-1") byte memberType) {}
 
-    /**
-     * An assignment.
-     *
-     * @param topicPartitions topics with the numbers of their partitions
-     */
+    /** The partitions assigned to a group member. */
     public record Assignment(List<TopicPartitions> topicPartitions) {}
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param topicName the topic's name
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(Uuid topicId, String topicName, List<Integer> partitions) {}
   }

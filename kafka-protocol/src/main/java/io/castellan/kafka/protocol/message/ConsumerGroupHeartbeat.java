@@ -9,29 +9,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * KIP-848 group heartbeat: join, reconcile, leave.
+ * Joins or leaves a KIP-848 consumer group, keeps the membership alive and reconciles the member's
+ * assignment.
  *
- * <p>Key 68, versions 0 to 1, flexible since 0. Sent by clients.
+ * <p>API key 68, versions 0 to 1, flexible since version 0. Sent by clients.
  */
 public final class ConsumerGroupHeartbeat {
 
   private ConsumerGroupHeartbeat() {}
 
   /**
-   * What is asked.
+   * The ConsumerGroupHeartbeat request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch 0 joins, -1 leaves, -2 leaves for a short time, else the epoch that the
-   *     member has reached
-   * @param instanceId the id of a static member, or null
-   * @param rackId the client's rack, for reading from a replica near it
-   * @param rebalanceTimeoutMs how long the member needs to give up partitions, in milliseconds; -1
-   *     when unchanged
-   * @param subscribedTopicNames the names that the member subscribes to; null when unchanged
-   * @param subscribedTopicRegex the regular expression over topic names, or null
-   * @param serverAssignor the assignor that the member would like, or null
-   * @param topicPartitions the partitions that the member owns; null when unchanged
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch, or 0 to join, -1 to leave, -2 for a static
+   *     member that leaves temporarily
+   * @param instanceId the {@code group.instance.id} of a static member, or null
+   * @param rackId the client's rack
+   * @param rebalanceTimeoutMs the maximum time that the member may take to revoke partitions, or -1
+   *     if unchanged
+   * @param subscribedTopicNames the subscribed topic names, or null if unchanged
+   * @param subscribedTopicRegex the subscription regex, or null
+   * @param serverAssignor the member's preferred server-side assignor, or null
+   * @param topicPartitions the partitions that the member owns, or null if unchanged
    */
   @Api(ApiKey.CONSUMER_GROUP_HEARTBEAT)
   public record Request(
@@ -47,25 +47,25 @@ public final class ConsumerGroupHeartbeat {
       @Default("null") @Nullable List<TopicPartitions> topicPartitions) {
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(Uuid topicId, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The ConsumerGroupHeartbeat response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch the epoch of the assignment that the member has reached
-   * @param heartbeatIntervalMs how often to send heartbeats, in milliseconds
-   * @param assignment what the member is to consume; null when unchanged
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch
+   * @param heartbeatIntervalMs the interval between heartbeats
+   * @param assignment the member's assignment, or null if unchanged
    */
   @Api(ApiKey.CONSUMER_GROUP_HEARTBEAT)
   public record Response(
@@ -77,18 +77,14 @@ public final class ConsumerGroupHeartbeat {
       int heartbeatIntervalMs,
       @Default("null") @Nullable Assignment assignment) {
 
-    /**
-     * An assignment.
-     *
-     * @param topicPartitions topics with the numbers of their partitions
-     */
+    /** The partitions assigned to a group member. */
     public record Assignment(List<TopicPartitions> topicPartitions) {}
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(Uuid topicId, List<Integer> partitions) {}
   }

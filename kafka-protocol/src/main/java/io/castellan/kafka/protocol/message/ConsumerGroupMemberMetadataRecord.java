@@ -8,24 +8,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a member of a KIP-848 group is and what it wants to read, as {@code __consumer_offsets} keeps
- * it. The int16 version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the metadata and subscription of a KIP-848
+ * consumer group member. The int16 version that precedes the key and the value is not part of these
+ * schemas.
  */
 public final class ConsumerGroupMemberMetadataRecord {
   private ConsumerGroupMemberMetadataRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 5, last = 5)
   public record Key(String groupId, String memberId) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param subscribedTopicRegex null or empty for none
-   * @param rebalanceTimeoutMs -1 unknown
-   * @param serverAssignor the assignor that the member would like; null for any
-   * @param classicMemberMetadata null for a member that speaks the new protocol, and written then:
-   *     in stock's classes the default is one without protocols
+   * @param subscribedTopicRegex the subscription regex; null or empty if there is none
+   * @param rebalanceTimeoutMs the rebalance timeout, or -1 if unknown
+   * @param serverAssignor the member's preferred assignor, or null for any
+   * @param classicMemberMetadata null for a member that uses the consumer protocol. The null is
+   *     written explicitly, because the default in Apache Kafka's classes is a struct with no
+   *     protocols
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(
@@ -39,14 +41,14 @@ public final class ConsumerGroupMemberMetadataRecord {
       @Nullable String serverAssignor,
       @Tag(0) @Nullable ClassicMemberMetadata classicMemberMetadata) {
 
-    /** What is known of a member that joined by JoinGroup. */
+    /** The metadata of a member that joined with the classic protocol (JoinGroup). */
     public record ClassicMemberMetadata(
         int sessionTimeoutMs, List<ClassicProtocol> supportedProtocols) {}
 
     /**
-     * An assignment strategy that such a member offers.
+     * An assignment strategy that a classic member supports.
      *
-     * @param metadata the consumers' subscription
+     * @param metadata the serialized consumer protocol subscription
      */
     public record ClassicProtocol(String name, Bytes metadata) {}
   }

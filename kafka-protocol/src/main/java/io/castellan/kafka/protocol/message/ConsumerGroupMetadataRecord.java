@@ -5,21 +5,22 @@ import io.castellan.kafka.protocol.schema.Tag;
 import io.castellan.kafka.protocol.schema.Versions;
 
 /**
- * A group of KIP-848 as {@code __consumer_offsets} keeps it. The int16 version stands before each
- * half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the epoch of a KIP-848 consumer group. The
+ * int16 version that precedes the key and the value is not part of these schemas.
  */
 public final class ConsumerGroupMetadataRecord {
   private ConsumerGroupMetadataRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 3, last = 3)
   public record Key(String groupId) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param epoch grows with each change of members, subscriptions or topics
-   * @param metadataHash of the topics that are subscribed to; 0 unknown (4.1)
+   * @param epoch the group epoch, bumped whenever members, subscriptions or topics change
+   * @param metadataHash a hash of the subscribed topics' metadata (since Kafka 4.1), or 0 if
+   *     unknown
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(int epoch, @Tag(0) @Default("0") long metadataHash) {}

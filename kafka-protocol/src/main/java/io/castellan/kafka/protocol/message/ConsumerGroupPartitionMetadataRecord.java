@@ -5,21 +5,22 @@ import io.castellan.kafka.protocol.schema.Versions;
 import java.util.List;
 
 /**
- * The topics of a group of KIP-848, as brokers before 4.1 kept them in {@code __consumer_offsets}.
- * The int16 version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record in which brokers before Kafka 4.1 stored the subscribed
+ * topics of a KIP-848 consumer group. The int16 version that precedes the key and the value is not
+ * part of these schemas.
  */
 public final class ConsumerGroupPartitionMetadataRecord {
   private ConsumerGroupPartitionMetadataRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 4, last = 4)
   public record Key(String groupId) {}
 
-  /** The record's value. */
+  /** The record value. */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(List<TopicMetadata> topics) {
 
-    /** A topic that is subscribed to. */
+    /** The metadata of a subscribed topic. */
     public record TopicMetadata(
         Uuid topicId,
         String topicName,
@@ -27,9 +28,9 @@ public final class ConsumerGroupPartitionMetadataRecord {
         List<PartitionMetadata> partitionMetadata) {}
 
     /**
-     * A partition.
+     * The metadata of one partition of a subscribed topic.
      *
-     * @param racks of its replicas
+     * @param racks the racks of the partition's replicas
      */
     public record PartitionMetadata(int partition, List<String> racks) {}
   }

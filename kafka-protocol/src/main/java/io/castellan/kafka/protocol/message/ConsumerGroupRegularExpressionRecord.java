@@ -4,21 +4,22 @@ import io.castellan.kafka.protocol.schema.Versions;
 import java.util.List;
 
 /**
- * Which topics a regular expression stood for when a KIP-848 group last looked, as {@code
- * __consumer_offsets} keeps it. The int16 version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the topics that a KIP-848 consumer group's
+ * subscription regex last resolved to. The int16 version that precedes the key and the value is not
+ * part of these schemas.
  */
 public final class ConsumerGroupRegularExpressionRecord {
   private ConsumerGroupRegularExpressionRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 16, last = 16)
   public record Key(String groupId, String regularExpression) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param version of the cluster's metadata that was looked at
-   * @param timestamp when, milliseconds
+   * @param version the version of the cluster metadata that the regex was resolved against
+   * @param timestamp the time of the resolution, in milliseconds
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(List<String> topics, long version, long timestamp) {}

@@ -5,21 +5,21 @@ import io.castellan.kafka.protocol.schema.Versions;
 import java.util.List;
 
 /**
- * What a member of a KIP-848 group shall have in the end, as {@code __consumer_offsets} keeps it.
- * The int16 version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the target assignment of a KIP-848 consumer
+ * group member. The int16 version that precedes the key and the value is not part of these schemas.
  */
 public final class ConsumerGroupTargetAssignmentMemberRecord {
   private ConsumerGroupTargetAssignmentMemberRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 7, last = 7)
   public record Key(String groupId, String memberId) {}
 
-  /** The record's value. */
+  /** The record value. */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(List<TopicPartition> topicPartitions) {
 
-    /** Partitions of one topic. */
+    /** The assigned partitions of one topic. */
     public record TopicPartition(Uuid topicId, List<Integer> partitions) {}
   }
 }

@@ -6,20 +6,22 @@ import io.castellan.kafka.protocol.schema.Tag;
 import io.castellan.kafka.protocol.schema.Versions;
 
 /**
- * For which epoch of a KIP-848 group the target assignment was computed, as {@code
- * __consumer_offsets} keeps it. The int16 version stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores the group epoch for which a KIP-848 consumer
+ * group's target assignment was computed. The int16 version that precedes the key and the value is
+ * not part of these schemas.
  */
 public final class ConsumerGroupTargetAssignmentMetadataRecord {
   private ConsumerGroupTargetAssignmentMetadataRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 6, last = 6)
   public record Key(String groupId) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param assignmentTimestamp when it was computed, milliseconds; 0 unknown (4.3)
+   * @param assignmentTimestamp the time at which the assignment was computed, in milliseconds
+   *     (since Kafka 4.3), or 0 if unknown
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(

@@ -10,21 +10,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What consumers of a classic group tell each other through JoinGroup and SyncGroup, whose
- * coordinator only carries it. The int16 version stands before each message and is not part of it;
- * a version later than the last one here starts with the same fields, and bytes follow that are
- * unknown (KIP-429).
+ * The subscriptions and assignments that consumers in a classic group embed in JoinGroup and
+ * SyncGroup; the coordinator only relays them. The int16 version that precedes each message is not
+ * part of these schemas. A version newer than those declared here starts with the same fields,
+ * followed by unknown bytes (KIP-429).
  */
 public final class ConsumerProtocol {
   private ConsumerProtocol() {}
 
   /**
-   * What a member wants to read.
+   * A consumer's subscription.
    *
-   * @param userData the assignor's own; null for none
-   * @param ownedPartitions what the member still reads, for a cooperative rebalance (KIP-429)
-   * @param generationId in which it got them; -1 unknown (KIP-792)
-   * @param rackId where it runs; null unknown (KIP-881)
+   * @param userData assignor-specific data, or null
+   * @param ownedPartitions the partitions that the member still owns, for cooperative rebalancing
+   *     (KIP-429)
+   * @param generationId the generation in which the owned partitions were assigned, or -1 if
+   *     unknown (KIP-792)
+   * @param rackId the member's rack, or null if unknown (KIP-881)
    */
   @Versions(last = 3)
   public record Subscription(
@@ -35,14 +37,14 @@ public final class ConsumerProtocol {
       @Since(3) @NullableSince(3) @Ignorable @Default("null") @Nullable String rackId) {}
 
   /**
-   * What a member's leader gave it to read.
+   * The partitions that the group leader assigned to a member.
    *
-   * @param userData the assignor's own; null for none
+   * @param userData assignor-specific data, or null
    */
   @Versions(last = 3)
   public record Assignment(
       List<TopicPartitions> assignedPartitions, @Default("null") @Nullable Bytes userData) {}
 
-  /** Partitions of one topic. */
+  /** A topic name and a list of its partitions. */
   public record TopicPartitions(String topic, List<Integer> partitions) {}
 }

@@ -8,38 +8,32 @@ import io.castellan.kafka.protocol.schema.Since;
 import java.util.List;
 
 /**
- * Ask to move leadership away before stopping.
+ * Asks the controller to move partition leadership off a broker that is shutting down.
  *
- * <p>Key 7, versions 0 to 3, flexible since 3. Sent by brokers, to the controller.
+ * <p>API key 7, versions 0 to 3, flexible since version 3. Sent by brokers to the controller.
  */
 public final class ControlledShutdown {
 
   private ControlledShutdown() {}
 
   /**
-   * What is asked.
+   * The ControlledShutdown request.
    *
-   * @param brokerId the broker's id
-   * @param brokerEpoch the zxid that the broker registered with, or -1
+   * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
    */
   @Api(ApiKey.CONTROLLED_SHUTDOWN)
   public record Request(int brokerId, @Since(2) @Ignorable @Default("-1") long brokerEpoch) {}
 
   /**
-   * What is answered.
+   * The ControlledShutdown response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    * @param remainingPartitions the partitions that the broker still leads
    */
   @Api(ApiKey.CONTROLLED_SHUTDOWN)
   public record Response(short errorCode, List<RemainingPartition> remainingPartitions) {
 
-    /**
-     * A partition that the broker still leads.
-     *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     */
+    /** A partition that the broker still leads. */
     public record RemainingPartition(String topicName, int partitionIndex) {}
   }
 }

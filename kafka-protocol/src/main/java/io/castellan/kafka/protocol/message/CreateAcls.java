@@ -8,32 +8,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Add ACLs.
+ * Creates ACLs.
  *
- * <p>Key 30, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 30, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class CreateAcls {
 
   private CreateAcls() {}
 
   /**
-   * What is asked.
+   * The CreateAcls request.
    *
-   * @param creations the access rules to add
+   * @param creations the ACLs to add
    */
   @Api(ApiKey.CREATE_ACLS)
   public record Request(List<AclCreation> creations) {
 
     /**
-     * An access rule to add.
+     * An ACL to create.
      *
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
+     * @param resourceType the resource type code
      * @param resourcePatternType 3 for a literal name, 4 for a prefix
-     * @param principal the principal, as type:name
-     * @param host the host that the rule applies to, or *
-     * @param operation the operation, as a code
-     * @param permissionType allow or deny, as a code
+     * @param principal the principal, in the form type:name
+     * @param host the host that the ACL applies to, or * for all
+     * @param operation the ACL operation code
+     * @param permissionType the ACL permission type code (allow or deny)
      */
     public record AclCreation(
         byte resourceType,
@@ -46,20 +45,20 @@ public final class CreateAcls {
   }
 
   /**
-   * What is answered.
+   * The CreateAcls response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.CREATE_ACLS)
   public record Response(int throttleTimeMs, List<AclCreationResult> results) {
 
     /**
-     * An outcome.
+     * The result of creating one ACL.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record AclCreationResult(short errorCode, @Nullable String errorMessage) {}
   }

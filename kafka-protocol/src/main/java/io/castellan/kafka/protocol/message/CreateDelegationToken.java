@@ -8,22 +8,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Create delegation token.
+ * Creates a delegation token.
  *
- * <p>Key 38, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 38, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class CreateDelegationToken {
 
   private CreateDelegationToken() {}
 
   /**
-   * What is asked.
+   * The CreateDelegationToken request.
    *
-   * @param ownerPrincipalType the kind of principal that the token is for; null for the caller
-   * @param ownerPrincipalName the name of the principal that the token is for; null for the caller
-   * @param renewers who else may renew the token
-   * @param maxLifetimeMs how long the token can be renewed, in milliseconds; -1 for the broker's
-   *     default
+   * @param ownerPrincipalType the principal type of the token owner, or null for the caller
+   * @param ownerPrincipalName the principal name of the token owner, or null for the caller
+   * @param renewers the other principals that may renew the token
+   * @param maxLifetimeMs the token's maximum lifetime, or -1 for the broker's default
    */
   @Api(ApiKey.CREATE_DELEGATION_TOKEN)
   public record Request(
@@ -33,29 +32,26 @@ public final class CreateDelegationToken {
       long maxLifetimeMs) {
 
     /**
-     * A principal that may renew a token.
+     * A principal that may renew the delegation token.
      *
-     * @param principalType the kind of principal, such as User
-     * @param principalName the name of the principal
+     * @param principalType the principal type, such as User
      */
     public record CreatableRenewers(String principalType, String principalName) {}
   }
 
   /**
-   * What is answered.
+   * The CreateDelegationToken response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param principalType the kind of principal, such as User
-   * @param principalName the name of the principal
-   * @param tokenRequesterPrincipalType the kind of principal that asked for the token
-   * @param tokenRequesterPrincipalName the name of the principal that asked for the token
-   * @param issueTimestampMs when the token was issued, in milliseconds since 1970
-   * @param expiryTimestampMs when the token expires, in milliseconds since 1970
-   * @param maxTimestampMs when the token can no longer be renewed, in milliseconds since 1970
-   * @param tokenId the id of the token
-   * @param hmac the secret of the delegation token
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param principalType the principal type, such as User
+   * @param tokenRequesterPrincipalType the type of the principal that requested the token
+   * @param tokenRequesterPrincipalName the name of the principal that requested the token
+   * @param issueTimestampMs when the token was issued, in epoch milliseconds
+   * @param expiryTimestampMs when the token expires, in epoch milliseconds
+   * @param maxTimestampMs when the token can no longer be renewed, in epoch milliseconds
+   * @param hmac the delegation token's HMAC, which is its secret
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.CREATE_DELEGATION_TOKEN)
   public record Response(

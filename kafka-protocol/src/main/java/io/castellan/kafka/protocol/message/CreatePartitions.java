@@ -7,35 +7,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Add partitions.
+ * Adds partitions to existing topics.
  *
- * <p>Key 37, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 37, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class CreatePartitions {
 
   private CreatePartitions() {}
 
   /**
-   * What is asked.
+   * The CreatePartitions request.
    *
-   * @param topics the topics, each with its partitions
-   * @param timeoutMs how long the broker may take, in milliseconds
-   * @param validateOnly whether to check only, and change nothing
+   * @param timeoutMs the maximum time to wait for the operation to complete
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.CREATE_PARTITIONS)
   public record Request(List<Topic> topics, int timeoutMs, boolean validateOnly) {
 
     /**
-     * A topic.
+     * The per-topic data of the CreatePartitions request.
      *
-     * @param name the topic's name
      * @param count the number of partitions after the change
      * @param assignments the replicas of each new partition; null to let the broker choose
      */
     public record Topic(String name, int count, @Nullable List<Assignment> assignments) {}
 
     /**
-     * An assignment.
+     * The replica assignment of one new partition.
      *
      * @param brokerIds the replicas, the preferred leader first
      */
@@ -43,21 +41,20 @@ public final class CreatePartitions {
   }
 
   /**
-   * What is answered.
+   * The CreatePartitions response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.CREATE_PARTITIONS)
   public record Response(int throttleTimeMs, List<TopicResult> results) {
 
     /**
-     * An outcome.
+     * The result for one topic.
      *
-     * @param name the topic's name
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record TopicResult(
         String name, short errorCode, @Default("null") @Nullable String errorMessage) {}

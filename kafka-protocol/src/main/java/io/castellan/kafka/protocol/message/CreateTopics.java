@@ -11,20 +11,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Create topics (controller; brokers forward or answer NOT_CONTROLLER).
+ * Creates topics. The controller handles it; other brokers forward it or return NOT_CONTROLLER.
  *
- * <p>Key 19, versions 0 to 7, flexible since 5. Sent by administrative clients.
+ * <p>API key 19, versions 0 to 7, flexible since version 5. Sent by admin clients.
  */
 public final class CreateTopics {
 
   private CreateTopics() {}
 
   /**
-   * What is asked.
+   * The CreateTopics request.
    *
-   * @param topics the topics, each with its partitions
-   * @param timeoutMs how long the broker may take, in milliseconds
-   * @param validateOnly whether to check only, and change nothing
+   * @param timeoutMs the maximum time to wait for the operation to complete
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.CREATE_TOPICS)
   public record Request(
@@ -33,14 +32,12 @@ public final class CreateTopics {
       @Since(1) boolean validateOnly) {
 
     /**
-     * A topic.
+     * The per-topic data of the CreateTopics request.
      *
-     * @param name the topic's name
      * @param numPartitions the number of partitions, or -1 for the default
      * @param replicationFactor the number of replicas of each partition, or -1 for the default
-     * @param assignments the replicas of each partition, chosen by hand; empty to let the broker
-     *     choose
-     * @param configs the settings that differ from the broker's
+     * @param assignments the manual replica assignment, or empty to let the broker choose
+     * @param configs the topic config overrides
      */
     public record CreatableTopic(
         String name,
@@ -50,44 +47,41 @@ public final class CreateTopics {
         List<CreatableTopicConfig> configs) {}
 
     /**
-     * An assignment.
+     * The manual replica assignment of one partition.
      *
-     * @param partitionIndex the partition's number within the topic
      * @param brokerIds the replicas, the preferred leader first
      */
     public record CreatableReplicaAssignment(int partitionIndex, List<Integer> brokerIds) {}
 
     /**
-     * A setting.
+     * A config entry in the CreateTopics request.
      *
-     * @param name the setting's name
      * @param value the value, or null
      */
     public record CreatableTopicConfig(String name, @Nullable String value) {}
   }
 
   /**
-   * What is answered.
+   * The CreateTopics response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.CREATE_TOPICS)
   public record Response(
       @Since(2) @Ignorable int throttleTimeMs, List<CreatableTopicResult> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the CreateTopics response.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param topicConfigErrorCode why the configuration is missing, or 0
-     * @param numPartitions the number of partitions, or -1 for the default
-     * @param replicationFactor the number of replicas of each partition, or -1 for the default
-     * @param configs the settings as they are now; null when not shown
+     * @param topicId the topic id, or zero if there is none
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param topicConfigErrorCode the error code if the topic configs cannot be returned, otherwise
+     *     0
+     * @param numPartitions the number of partitions, or -1 if not returned
+     * @param replicationFactor the replication factor, or -1 if not returned
+     * @param configs the topic's configs, or null if they are not returned
      */
     public record CreatableTopicResult(
         String name,
@@ -100,13 +94,12 @@ public final class CreateTopics {
         @Since(5) @Ignorable @Nullable List<CreatableTopicConfigs> configs) {}
 
     /**
-     * A setting.
+     * A config entry in the CreateTopics response.
      *
-     * @param name the setting's name
      * @param value the value, or null
-     * @param readOnly whether it cannot be changed while the broker runs
-     * @param configSource where the value comes from, as a code
-     * @param isSensitive whether the value is a secret and therefore not shown
+     * @param readOnly whether the config cannot be updated dynamically
+     * @param configSource the config source code
+     * @param isSensitive whether the value is sensitive and therefore omitted
      */
     public record CreatableTopicConfigs(
         String name,

@@ -8,33 +8,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delete ACLs by filter.
+ * Deletes the ACLs that match the given filters.
  *
- * <p>Key 31, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 31, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class DeleteAcls {
 
   private DeleteAcls() {}
 
   /**
-   * What is asked.
+   * The DeleteAcls request.
    *
-   * @param filters what to delete
+   * @param filters the filters that select the ACLs to delete
    */
   @Api(ApiKey.DELETE_ACLS)
   public record Request(List<Filter> filters) {
 
     /**
-     * What to delete.
+     * A filter that selects the ACLs to delete.
      *
-     * @param resourceTypeFilter the kind of resource to match, as a code; 1 is any
-     * @param resourceNameFilter the name to match; null for any
-     * @param patternTypeFilter the kind of pattern to match, as a code; 1 is any, 2 whatever
-     *     applies to the name
-     * @param principalFilter the principal to match; null for any
-     * @param hostFilter the host to match; null for any
-     * @param operation the operation to match, as a code; 1 is any
-     * @param permissionType the permission to match, as a code; 1 is any
+     * @param resourceTypeFilter the resource type code to match; 1 matches any
+     * @param resourceNameFilter the name to match, or null for any
+     * @param patternTypeFilter the pattern type code to match; 1 matches any, 2 matches every
+     *     pattern that applies to the name
+     * @param principalFilter the principal to match, or null for any
+     * @param hostFilter the host to match, or null for any
+     * @param operation the operation code to match; 1 matches any
+     * @param permissionType the permission type code to match; 1 matches any
      */
     public record Filter(
         byte resourceTypeFilter,
@@ -47,37 +47,36 @@ public final class DeleteAcls {
   }
 
   /**
-   * What is answered.
+   * The DeleteAcls response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param filterResults one outcome per filter
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param filterResults one result per filter
    */
   @Api(ApiKey.DELETE_ACLS)
   public record Response(int throttleTimeMs, List<FilterResult> filterResults) {
 
     /**
-     * What a filter matched.
+     * The result of one ACL deletion filter.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param matchingAcls the access rules that matched
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param matchingAcls the ACLs that matched
      */
     public record FilterResult(
         short errorCode, @Nullable String errorMessage, List<MatchingAcl> matchingAcls) {}
 
     /**
-     * An access rule that matched.
+     * An ACL that matched the deletion filter.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param resourceType the resource type code
      * @param patternType 3 for a literal name, 4 for a prefix
-     * @param principal the principal, as type:name
-     * @param host the host that the rule applies to, or *
-     * @param operation the operation, as a code
-     * @param permissionType allow or deny, as a code
+     * @param principal the principal, in the form type:name
+     * @param host the host that the ACL applies to, or * for all
+     * @param operation the ACL operation code
+     * @param permissionType the ACL permission type code (allow or deny)
      */
     public record MatchingAcl(
         short errorCode,

@@ -9,16 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delete empty groups.
+ * Deletes empty groups.
  *
- * <p>Key 42, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 42, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class DeleteGroups {
 
   private DeleteGroups() {}
 
   /**
-   * What is asked.
+   * The DeleteGroups request.
    *
    * @param groupsNames the ids of the groups
    */
@@ -26,21 +26,20 @@ public final class DeleteGroups {
   public record Request(List<String> groupsNames) {}
 
   /**
-   * What is answered.
+   * The DeleteGroups response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.DELETE_GROUPS)
   public record Response(int throttleTimeMs, List<DeletableGroupResult> results) {
 
     /**
-     * An outcome.
+     * The result of deleting one group.
      *
-     * @param groupId the group's id
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record DeletableGroupResult(
         String groupId,

@@ -5,64 +5,50 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * Advance log start offset.
+ * Deletes records by advancing the log start offset.
  *
- * <p>Key 21, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 21, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class DeleteRecords {
 
   private DeleteRecords() {}
 
   /**
-   * What is asked.
+   * The DeleteRecords request.
    *
-   * @param topics the topics, each with its partitions
-   * @param timeoutMs how long the broker may take, in milliseconds
+   * @param timeoutMs the maximum time to wait for the operation to complete
    */
   @Api(ApiKey.DELETE_RECORDS)
   public record Request(List<Topic> topics, int timeoutMs) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the DeleteRecords request. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DeleteRecords request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param offset the new first offset; -1 for the high watermark
+     * @param offset the new log start offset, or -1 for the high watermark
      */
     public record Partition(int partitionIndex, long offset) {}
   }
 
   /**
-   * What is answered.
+   * The DeleteRecords response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.DELETE_RECORDS)
   public record Response(int throttleTimeMs, List<TopicResult> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the DeleteRecords response. */
     public record TopicResult(String name, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DeleteRecords response.
      *
-     * @param partitionIndex the partition's number within the topic
      * @param lowWatermark the lowest log start offset of all replicas, or -1
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record PartitionResult(int partitionIndex, long lowWatermark, short errorCode) {}
   }

@@ -8,39 +8,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delete share group offsets.
+ * Deletes the offsets of a share group.
  *
- * <p>Key 92, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 92, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class DeleteShareGroupOffsets {
 
   private DeleteShareGroupOffsets() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics
-   */
+  /** The DeleteShareGroupOffsets request. */
   @Api(ApiKey.DELETE_SHARE_GROUP_OFFSETS)
   public record Request(String groupId, List<Topic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param topicName the topic's name
-     */
+    /** The per-topic data of the DeleteShareGroupOffsets request. */
     public record Topic(String topicName) {}
   }
 
   /**
-   * What is answered.
+   * The DeleteShareGroupOffsets response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param responses one result per requested item
    */
   @Api(ApiKey.DELETE_SHARE_GROUP_OFFSETS)
   public record Response(
@@ -50,12 +41,11 @@ public final class DeleteShareGroupOffsets {
       List<Topic> responses) {
 
     /**
-     * A topic.
+     * The per-topic data of the DeleteShareGroupOffsets response.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param topicId the topic id, or zero if there is none
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Topic(
         String topicName,

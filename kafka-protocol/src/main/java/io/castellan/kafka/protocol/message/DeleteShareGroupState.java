@@ -8,61 +8,49 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share state: delete.
+ * Deletes share-partition state from the share coordinator.
  *
- * <p>Key 86, version 0, flexible since 0. Sent by brokers.
+ * <p>API key 86, version 0, flexible since version 0. Sent by brokers.
  */
 public final class DeleteShareGroupState {
 
   private DeleteShareGroupState() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The DeleteShareGroupState request. */
   @Api(ApiKey.DELETE_SHARE_GROUP_STATE)
   public record Request(String groupId, List<DeleteStateData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the DeleteShareGroupState request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record DeleteStateData(Uuid topicId, List<PartitionData> partitions) {}
 
-    /**
-     * A partition.
-     *
-     * @param partition the partition's number within the topic
-     */
+    /** The per-partition data of the DeleteShareGroupState request. */
     public record PartitionData(int partition) {}
   }
 
   /**
-   * What is answered.
+   * The DeleteShareGroupState response.
    *
-   * @param results one outcome per thing asked for
+   * @param results one result per requested item
    */
   @Api(ApiKey.DELETE_SHARE_GROUP_STATE)
   public record Response(List<DeleteStateResult> results) {
 
     /**
-     * A topic.
+     * The per-topic data of the DeleteShareGroupState response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record DeleteStateResult(Uuid topicId, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DeleteShareGroupState response.
      *
-     * @param partition the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record PartitionResult(
         int partition, short errorCode, @Default("null") @Nullable String errorMessage) {}

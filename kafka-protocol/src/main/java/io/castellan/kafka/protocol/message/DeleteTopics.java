@@ -12,20 +12,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delete topics by name or id (v6+).
+ * Deletes topics by name or, since version 6, by topic id.
  *
- * <p>Key 20, versions 0 to 6, flexible since 4. Sent by administrative clients.
+ * <p>API key 20, versions 0 to 6, flexible since version 4. Sent by admin clients.
  */
 public final class DeleteTopics {
 
   private DeleteTopics() {}
 
   /**
-   * What is asked.
+   * The DeleteTopics request.
    *
-   * @param topics the topics, each with its partitions
-   * @param topicNames the names of the topics
-   * @param timeoutMs how long the broker may take, in milliseconds
+   * @param timeoutMs the maximum time to wait for the operation to complete
    */
   @Api(ApiKey.DELETE_TOPICS)
   public record Request(
@@ -34,32 +32,32 @@ public final class DeleteTopics {
       int timeoutMs) {
 
     /**
-     * A topic.
+     * The per-topic data of the DeleteTopics request.
      *
-     * @param name the topic's name; null when the id is given
-     * @param topicId the topic's id; zero when it has none
+     * @param name the topic's name, or null if the id is given
+     * @param topicId the topic id, or zero if there is none
      */
     public record DeleteTopicState(@Default("null") @Nullable String name, Uuid topicId) {}
   }
 
   /**
-   * What is answered.
+   * The DeleteTopics response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param responses one result per requested item
    */
   @Api(ApiKey.DELETE_TOPICS)
   public record Response(
       @Since(1) @Ignorable int throttleTimeMs, List<DeletableTopicResult> responses) {
 
     /**
-     * A topic.
+     * The per-topic data of the DeleteTopics response.
      *
-     * @param name the topic's name; null when only the id is known
-     * @param topicId the topic's id; zero when it has none
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param name the topic's name, or null if only the id is known
+     * @param topicId the topic id, or zero if there is none
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record DeletableTopicResult(
         @NullableSince(6) @Nullable String name,

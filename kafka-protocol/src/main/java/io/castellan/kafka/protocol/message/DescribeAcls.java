@@ -8,25 +8,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * List ACLs.
+ * Lists the ACLs that match a filter.
  *
- * <p>Key 29, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 29, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class DescribeAcls {
 
   private DescribeAcls() {}
 
   /**
-   * What is asked.
+   * The DescribeAcls request.
    *
-   * @param resourceTypeFilter the kind of resource to match, as a code; 1 is any
-   * @param resourceNameFilter the name to match; null for any
-   * @param patternTypeFilter the kind of pattern to match, as a code; 1 is any, 2 whatever applies
-   *     to the name
-   * @param principalFilter the principal to match; null for any
-   * @param hostFilter the host to match; null for any
-   * @param operation the operation to match, as a code; 1 is any
-   * @param permissionType the permission to match, as a code; 1 is any
+   * @param resourceTypeFilter the resource type code to match; 1 matches any
+   * @param resourceNameFilter the name to match, or null for any
+   * @param patternTypeFilter the pattern type code to match; 1 matches any, 2 matches every pattern
+   *     that applies to the name
+   * @param principalFilter the principal to match, or null for any
+   * @param hostFilter the host to match, or null for any
+   * @param operation the operation code to match; 1 matches any
+   * @param permissionType the permission type code to match; 1 matches any
    */
   @Api(ApiKey.DESCRIBE_ACLS)
   public record Request(
@@ -39,13 +39,12 @@ public final class DescribeAcls {
       byte permissionType) {}
 
   /**
-   * What is answered.
+   * The DescribeAcls response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param resources the resources, each with what is asked or told of it
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    */
   @Api(ApiKey.DESCRIBE_ACLS)
   public record Response(
@@ -55,12 +54,11 @@ public final class DescribeAcls {
       List<Resource> resources) {
 
     /**
-     * A resource.
+     * The per-resource data of the DescribeAcls response.
      *
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
+     * @param resourceType the resource type code
      * @param patternType 3 for a literal name, 4 for a prefix
-     * @param acls the access rules of the resource
+     * @param acls the ACLs of the resource
      */
     public record Resource(
         byte resourceType,
@@ -69,12 +67,12 @@ public final class DescribeAcls {
         List<AclDescription> acls) {}
 
     /**
-     * An access rule.
+     * An ACL entry of a resource.
      *
-     * @param principal the principal, as type:name
-     * @param host the host that the rule applies to, or *
-     * @param operation the operation, as a code
-     * @param permissionType allow or deny, as a code
+     * @param principal the principal, in the form type:name
+     * @param host the host that the ACL applies to, or * for all
+     * @param operation the ACL operation code
+     * @param permissionType the ACL permission type code (allow or deny)
      */
     public record AclDescription(
         String principal, String host, byte operation, byte permissionType) {}

@@ -6,40 +6,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * List quotas.
+ * Lists the client quotas that match a filter.
  *
- * <p>Key 48, versions 0 to 1, flexible since 1. Sent by administrative clients.
+ * <p>API key 48, versions 0 to 1, flexible since version 1. Sent by admin clients.
  */
 public final class DescribeClientQuotas {
 
   private DescribeClientQuotas() {}
 
   /**
-   * What is asked.
+   * The DescribeClientQuotas request.
    *
-   * @param components what the entity must be made of
-   * @param strict whether entities with further parts are left out
+   * @param components the components that an entity must match
+   * @param strict whether to exclude entities that have additional components
    */
   @Api(ApiKey.DESCRIBE_CLIENT_QUOTAS)
   public record Request(List<ComponentData> components, boolean strict) {
 
     /**
-     * A part that an entity must have.
+     * One component of a quota entity filter.
      *
-     * @param entityType the kind of entity: user, client-id or ip
-     * @param matchType 0 the exact name, 1 the default, 2 any name
+     * @param entityType the entity type: user, client-id or ip
+     * @param matchType 0 matches the exact name, 1 the default entity, 2 any name
      * @param match the name to match, or null
      */
     public record ComponentData(String entityType, byte matchType, @Nullable String match) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeClientQuotas response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    * @param entries the entities with their quotas; null on an error
    */
   @Api(ApiKey.DESCRIBE_CLIENT_QUOTAS)
@@ -50,26 +50,26 @@ public final class DescribeClientQuotas {
       @Nullable List<EntryData> entries) {
 
     /**
-     * A quota entity and its quotas.
+     * The per-entity data of the DescribeClientQuotas response.
      *
-     * @param entity the parts that the entity is made of
+     * @param entity the components of the quota entity
      * @param values the quotas by name
      */
     public record EntryData(List<EntityData> entity, List<ValueData> values) {}
 
     /**
-     * A part of a quota entity.
+     * One component (user, client id or IP address) of a quota entity.
      *
-     * @param entityType the kind of entity: user, client-id or ip
-     * @param entityName the name of the entity; null for the default
+     * @param entityType the entity type: user, client-id or ip
+     * @param entityName the name of the entity, or null for the default
      */
     public record EntityData(String entityType, @Nullable String entityName) {}
 
     /**
-     * A quota and its limit.
+     * A quota key and its value.
      *
      * @param key the quota's name, such as producer_byte_rate
-     * @param value the limit
+     * @param value the quota value
      */
     public record ValueData(String key, double value) {}
   }

@@ -8,19 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cluster id, controller, brokers (v1+ endpoint type).
+ * Returns the cluster id, the controller and the brokers. Version 1 adds the endpoint type.
  *
- * <p>Key 60, versions 0 to 2, flexible since 0. Sent by administrative clients.
+ * <p>API key 60, versions 0 to 2, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeCluster {
 
   private DescribeCluster() {}
 
   /**
-   * What is asked.
+   * The DescribeCluster request.
    *
-   * @param includeClusterAuthorizedOperations whether to tell which operations the client may
-   *     perform on the cluster
+   * @param includeClusterAuthorizedOperations whether to include the client's authorized cluster
+   *     operations
    * @param endpointType 1 for brokers, 2 for controllers
    * @param includeFencedBrokers whether to list brokers that are registered but fenced
    */
@@ -31,18 +31,18 @@ public final class DescribeCluster {
       @Since(2) boolean includeFencedBrokers) {}
 
   /**
-   * What is answered.
+   * The DescribeCluster response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    * @param endpointType 1 for brokers, 2 for controllers
    * @param clusterId the id of the cluster, or null
    * @param controllerId the id of the controller, or -1
-   * @param brokers the brokers that are alive
-   * @param clusterAuthorizedOperations a bit for each operation that the client may perform on the
-   *     cluster; the lowest int when not asked for
+   * @param brokers the live brokers
+   * @param clusterAuthorizedOperations a bit field of the client's authorized cluster operations,
+   *     or {@code Integer.MIN_VALUE} if not requested
    */
   @Api(ApiKey.DESCRIBE_CLUSTER)
   public record Response(
@@ -56,9 +56,8 @@ public final class DescribeCluster {
       @Default("-2147483648") int clusterAuthorizedOperations) {
 
     /**
-     * A broker.
+     * A broker in the DescribeCluster response.
      *
-     * @param brokerId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null

@@ -10,20 +10,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read configs with sources and synonyms.
+ * Returns configs with their sources and synonyms.
  *
- * <p>Key 32, versions 0 to 4, flexible since 4. Sent by administrative and other clients.
+ * <p>API key 32, versions 0 to 4, flexible since version 4. Sent by admin and other clients.
  */
 public final class DescribeConfigs {
 
   private DescribeConfigs() {}
 
   /**
-   * What is asked.
+   * The DescribeConfigs request.
    *
-   * @param resources the resources, each with what is asked or told of it
-   * @param includeSynonyms whether to tell what else would apply, in order
-   * @param includeDocumentation whether to describe each setting in words
+   * @param includeSynonyms whether to include each config's synonyms
+   * @param includeDocumentation whether to include each config's documentation
    */
   @Api(ApiKey.DESCRIBE_CONFIGS)
   public record Request(
@@ -32,34 +31,31 @@ public final class DescribeConfigs {
       @Since(3) boolean includeDocumentation) {
 
     /**
-     * A resource.
+     * The per-resource data of the DescribeConfigs request.
      *
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
-     * @param configurationKeys the names to describe; null for all
+     * @param resourceType the resource type code
+     * @param configurationKeys the config keys to describe, or null for all
      */
     public record Resource(
         byte resourceType, String resourceName, @Nullable List<String> configurationKeys) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeConfigs response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param results one result per requested item
    */
   @Api(ApiKey.DESCRIBE_CONFIGS)
   public record Response(int throttleTimeMs, List<Result> results) {
 
     /**
-     * An outcome.
+     * The configs of one resource.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
-     * @param configs names and values of the configuration
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param resourceType the resource type code
      */
     public record Result(
         short errorCode,
@@ -69,17 +65,16 @@ public final class DescribeConfigs {
         List<ResourceResult> configs) {}
 
     /**
-     * A setting.
+     * A config entry in the DescribeConfigs response.
      *
-     * @param name the setting's name
-     * @param value the value; null when there is none or it is secret
-     * @param readOnly whether it cannot be changed while the broker runs
-     * @param isDefault whether nobody set the value
-     * @param configSource where the value comes from, as a code
-     * @param isSensitive whether the value is a secret and therefore not shown
-     * @param synonyms what else would apply, in order
-     * @param configType the type of the value, as a code
-     * @param documentation the setting in words, or null
+     * @param value the config value, or null if it is unset or sensitive
+     * @param readOnly whether the config cannot be updated dynamically
+     * @param isDefault whether the config has its default value
+     * @param configSource the config source code
+     * @param isSensitive whether the value is sensitive and therefore omitted
+     * @param synonyms the config's synonyms, in order of precedence
+     * @param configType the config's data type code
+     * @param documentation the config's documentation, or null
      */
     public record ResourceResult(
         String name,
@@ -93,11 +88,10 @@ public final class DescribeConfigs {
         @Since(3) @Ignorable @Nullable String documentation) {}
 
     /**
-     * A value that would apply if the ones before it were gone.
+     * A config synonym: a value that applies if those with higher precedence are removed.
      *
-     * @param name the setting's name
-     * @param value the value; null when there is none or it is secret
-     * @param source where it comes from
+     * @param value the config value, or null if it is unset or sensitive
+     * @param source the config source code
      */
     public record Synonym(String name, @Nullable String value, byte source) {}
   }

@@ -8,56 +8,52 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describe tokens.
+ * Describes delegation tokens.
  *
- * <p>Key 41, versions 0 to 3, flexible since 2. Sent by administrative clients.
+ * <p>API key 41, versions 0 to 3, flexible since version 2. Sent by admin clients.
  */
 public final class DescribeDelegationToken {
 
   private DescribeDelegationToken() {}
 
   /**
-   * What is asked.
+   * The DescribeDelegationToken request.
    *
-   * @param owners whose tokens to describe; null for all
+   * @param owners the owners whose tokens to describe, or null for all
    */
   @Api(ApiKey.DESCRIBE_DELEGATION_TOKEN)
   public record Request(@Nullable List<Owner> owners) {
 
     /**
-     * A principal that owns tokens.
+     * A principal that owns delegation tokens.
      *
-     * @param principalType the kind of principal, such as User
-     * @param principalName the name of the principal
+     * @param principalType the principal type, such as User
      */
     public record Owner(String principalType, String principalName) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeDelegationToken response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param tokens the tokens
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.DESCRIBE_DELEGATION_TOKEN)
   public record Response(
       short errorCode, List<DescribedDelegationToken> tokens, int throttleTimeMs) {
 
     /**
-     * A delegation token.
+     * A delegation token in the DescribeDelegationToken response.
      *
-     * @param principalType the kind of principal, such as User
-     * @param principalName the name of the principal
-     * @param tokenRequesterPrincipalType the kind of principal that asked for the token
-     * @param tokenRequesterPrincipalName the name of the principal that asked for the token
-     * @param issueTimestamp when the token was issued, in milliseconds since 1970
-     * @param expiryTimestamp when the token expires, in milliseconds since 1970
-     * @param maxTimestamp when the token can no longer be renewed, in milliseconds since 1970
-     * @param tokenId the id of the token
-     * @param hmac the secret of the delegation token
-     * @param renewers who else may renew the token
+     * @param principalType the principal type, such as User
+     * @param tokenRequesterPrincipalType the type of the principal that requested the token
+     * @param tokenRequesterPrincipalName the name of the principal that requested the token
+     * @param issueTimestamp when the token was issued, in epoch milliseconds
+     * @param expiryTimestamp when the token expires, in epoch milliseconds
+     * @param maxTimestamp when the token can no longer be renewed, in epoch milliseconds
+     * @param hmac the delegation token's HMAC, which is its secret
+     * @param renewers the other principals that may renew the token
      */
     public record DescribedDelegationToken(
         String principalType,
@@ -72,10 +68,9 @@ public final class DescribeDelegationToken {
         List<DescribedDelegationTokenRenewer> renewers) {}
 
     /**
-     * A principal that may renew a token.
+     * A principal that may renew the delegation token.
      *
-     * @param principalType the kind of principal, such as User
-     * @param principalName the name of the principal
+     * @param principalType the principal type, such as User
      */
     public record DescribedDelegationTokenRenewer(String principalType, String principalName) {}
   }

@@ -10,46 +10,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describe classic groups.
+ * Describes classic groups.
  *
- * <p>Key 15, versions 0 to 6, flexible since 5. Sent by administrative clients.
+ * <p>API key 15, versions 0 to 6, flexible since version 5. Sent by admin clients.
  */
 public final class DescribeGroups {
 
   private DescribeGroups() {}
 
   /**
-   * What is asked.
+   * The DescribeGroups request.
    *
-   * @param groups one entry per group
-   * @param includeAuthorizedOperations whether the answer tells which operations the client may
-   *     perform
+   * @param groups the ids of the groups to describe
+   * @param includeAuthorizedOperations whether to include the client's authorized operations in the
+   *     response
    */
   @Api(ApiKey.DESCRIBE_GROUPS)
   public record Request(List<String> groups, @Since(3) boolean includeAuthorizedOperations) {}
 
   /**
-   * What is answered.
+   * The DescribeGroups response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.DESCRIBE_GROUPS)
   public record Response(@Since(1) @Ignorable int throttleTimeMs, List<DescribedGroup> groups) {
 
     /**
-     * A group.
+     * The per-group data of the DescribeGroups response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param groupId the group's id
-     * @param groupState the state of the group, by name
-     * @param protocolType what kind of group it is, such as consumer
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param groupState the name of the group's state
+     * @param protocolType the group's protocol type, such as consumer
      * @param protocolData the assignor in use
-     * @param members the members of the group
-     * @param authorizedOperations a bit for each operation that the client may perform; the lowest
-     *     int when not asked for
+     * @param authorizedOperations a bit field of the client's authorized operations, or {@code
+     *     Integer.MIN_VALUE} if not requested
      */
     public record DescribedGroup(
         short errorCode,
@@ -62,14 +59,13 @@ public final class DescribeGroups {
         @Since(3) @Default("-2147483648") int authorizedOperations) {}
 
     /**
-     * A member of a group.
+     * A group member in the DescribeGroups response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param groupInstanceId the id of a static member, or null
-     * @param clientId the name that the client gives itself
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param groupInstanceId the {@code group.instance.id} of a static member, or null
      * @param clientHost the address that the member connects from
-     * @param memberMetadata the member's subscription, as the protocol type defines it
-     * @param memberAssignment what the member got, as the protocol type defines it
+     * @param memberMetadata the member's subscription, serialized according to the protocol type
+     * @param memberAssignment the member's assignment, serialized according to the protocol type
      */
     public record DescribedGroupMember(
         String memberId,

@@ -9,52 +9,51 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sizes, lag, future flag per log dir.
+ * Returns the size, offset lag and future-replica flag of the replicas in each log directory.
  *
- * <p>Key 35, versions 0 to 5, flexible since 2. Sent by administrative clients.
+ * <p>API key 35, versions 0 to 5, flexible since version 2. Sent by admin clients.
  */
 public final class DescribeLogDirs {
 
   private DescribeLogDirs() {}
 
   /**
-   * What is asked.
+   * The DescribeLogDirs request.
    *
-   * @param topics the partitions to describe; null for all
+   * @param topics the partitions to describe, or null for all
    */
   @Api(ApiKey.DESCRIBE_LOG_DIRS)
   public record Request(@Nullable List<DescribableLogDirTopic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeLogDirs request.
      *
-     * @param topic the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record DescribableLogDirTopic(String topic, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeLogDirs response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param results one result per requested item
    */
   @Api(ApiKey.DESCRIBE_LOG_DIRS)
   public record Response(
       int throttleTimeMs, @Since(3) @Ignorable short errorCode, List<Result> results) {
 
     /**
-     * An outcome.
+     * The description of one log directory.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      * @param logDir the directory's absolute path
      * @param topics the topics in this directory
      * @param totalBytes the size of the volume in bytes, or -1
      * @param usableBytes the free bytes of the volume, or -1
-     * @param isCordoned whether no new replicas are placed here
+     * @param isCordoned whether the directory is cordoned, so that no new replicas are placed in it
      */
     public record Result(
         short errorCode,
@@ -64,21 +63,15 @@ public final class DescribeLogDirs {
         @Since(4) @Ignorable @Default("-1") long usableBytes,
         @Since(5) @Ignorable boolean isCordoned) {}
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the DescribeLogDirs response. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DescribeLogDirs response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param partitionSize the bytes of all its segments
+     * @param partitionSize the total size of the replica's log segments in bytes
      * @param offsetLag how far the replica is behind, in offsets
-     * @param isFutureKey whether the replica is on its way here from another directory
+     * @param isFutureKey whether this is a future replica, being moved from another log directory
      */
     public record Partition(
         int partitionIndex, long partitionSize, long offsetLag, boolean isFutureKey) {}

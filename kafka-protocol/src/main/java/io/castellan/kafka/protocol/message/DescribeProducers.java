@@ -7,56 +7,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Producer state of partitions.
+ * Returns the state of the active producers of partitions.
  *
- * <p>Key 61, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 61, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeProducers {
 
   private DescribeProducers() {}
 
-  /**
-   * What is asked.
-   *
-   * @param topics the topics, each with its partitions
-   */
+  /** The DescribeProducers request. */
   @Api(ApiKey.DESCRIBE_PRODUCERS)
   public record Request(List<TopicRequest> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeProducers request.
      *
-     * @param name the topic's name
-     * @param partitionIndexes the numbers of the partitions
+     * @param partitionIndexes the partition indexes
      */
     public record TopicRequest(String name, List<Integer> partitionIndexes) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeProducers response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.DESCRIBE_PRODUCERS)
   public record Response(int throttleTimeMs, List<TopicResponse> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the DescribeProducers response. */
     public record TopicResponse(String name, List<PartitionResponse> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DescribeProducers response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param activeProducers the producers that the partition remembers
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param activeProducers the producers for which the partition has state
      */
     public record PartitionResponse(
         int partitionIndex,
@@ -65,14 +53,13 @@ public final class DescribeProducers {
         List<ProducerState> activeProducers) {}
 
     /**
-     * A producer that the partition remembers.
+     * The state of an active producer of a partition.
      *
-     * @param producerId the producer's id, or -1
-     * @param producerEpoch the epoch that fences older instances of the producer, or -1
+     * @param producerId the producer id, or -1
+     * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
      * @param lastSequence the sequence number of the last record, or -1
-     * @param lastTimestamp the timestamp of the last batch, in milliseconds since 1970, or -1
-     * @param coordinatorEpoch the epoch of the transaction coordinator
-     * @param currentTxnStartOffset where the open transaction starts, or -1
+     * @param lastTimestamp the timestamp of the last batch, in epoch milliseconds, or -1
+     * @param currentTxnStartOffset the first offset of the open transaction, or -1
      */
     public record ProducerState(
         long producerId,

@@ -10,56 +10,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share group start offsets.
+ * Returns the start offsets of share groups.
  *
- * <p>Key 90, versions 0 to 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 90, versions 0 to 1, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeShareGroupOffsets {
 
   private DescribeShareGroupOffsets() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groups one entry per group
-   */
+  /** The DescribeShareGroupOffsets request. */
   @Api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS)
   public record Request(List<Group> groups) {
 
-    /**
-     * A group.
-     *
-     * @param groupId the group's id
-     * @param topics the topics, each with its partitions
-     */
+    /** The per-group data of the DescribeShareGroupOffsets request. */
     public record Group(String groupId, @Nullable List<Topic> topics) {}
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeShareGroupOffsets request.
      *
-     * @param topicName the topic's name
-     * @param partitions the partitions of the topic
+     * @param partitions the partition indexes
      */
     public record Topic(String topicName, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeShareGroupOffsets response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS)
   public record Response(int throttleTimeMs, List<Group> groups) {
 
     /**
-     * A group.
+     * The per-group data of the DescribeShareGroupOffsets response.
      *
-     * @param groupId the group's id
-     * @param topics the topics, each with its partitions
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Group(
         String groupId,
@@ -68,23 +55,20 @@ public final class DescribeShareGroupOffsets {
         @Default("null") @Nullable String errorMessage) {}
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeShareGroupOffsets response.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(String topicName, Uuid topicId, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DescribeShareGroupOffsets response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param startOffset the first offset that is still to be delivered, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param lag how many records are still to be delivered, or -1
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param startOffset the share-partition start offset, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param lag the number of records not yet delivered, or -1
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Partition(
         int partitionIndex,

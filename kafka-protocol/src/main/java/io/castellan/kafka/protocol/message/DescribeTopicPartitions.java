@@ -9,20 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paged topic description incl. eligible leader replicas.
+ * Describes topics and their partitions one page at a time, including eligible leader replicas.
  *
- * <p>Key 75, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 75, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeTopicPartitions {
 
   private DescribeTopicPartitions() {}
 
   /**
-   * What is asked.
+   * The DescribeTopicPartitions request.
    *
-   * @param topics the topics, each with its partitions
-   * @param responsePartitionLimit how many partitions to answer with at most
-   * @param cursor where to go on, or null from the start
+   * @param responsePartitionLimit the maximum number of partitions in the response
+   * @param cursor the position to resume from, or null for the first page
    */
   @Api(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
   public record Request(
@@ -30,29 +29,24 @@ public final class DescribeTopicPartitions {
       @Default("2000") int responsePartitionLimit,
       @Default("null") @Nullable Cursor cursor) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     */
+    /** The per-topic data of the DescribeTopicPartitions request. */
     public record TopicRequest(String name) {}
 
     /**
-     * A place in the sequence of topics and partitions.
+     * A pagination cursor: the topic and partition at which the next page starts.
      *
-     * @param topicName the topic to go on with
-     * @param partitionIndex the partition to go on with
+     * @param topicName the topic to resume from
+     * @param partitionIndex the partition to resume from
      */
     public record Cursor(String topicName, int partitionIndex) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeTopicPartitions response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
-   * @param nextCursor where to go on, or null at the end
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param nextCursor the start of the next page, or null on the last page
    */
   @Api(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
   public record Response(
@@ -61,15 +55,13 @@ public final class DescribeTopicPartitions {
       @Default("null") @Nullable Cursor nextCursor) {
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeTopicPartitions response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param isInternal whether the topic belongs to Kafka itself
-     * @param partitions the partitions of the topic
-     * @param topicAuthorizedOperations a bit for each operation that the client may perform on the
-     *     topic; the lowest int when not asked for
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param topicId the topic id, or zero if there is none
+     * @param isInternal whether the topic is internal, such as {@code __consumer_offsets}
+     * @param topicAuthorizedOperations a bit field of the client's authorized topic operations, or
+     *     {@code Integer.MIN_VALUE} if not requested
      */
     public record Topic(
         short errorCode,
@@ -79,26 +71,20 @@ public final class DescribeTopicPartitions {
         List<Partition> partitions,
         @Default("-2147483648") int topicAuthorizedOperations) {}
 
-    /**
-     * A place in the sequence of topics and partitions.
-     *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     */
+    /** A pagination cursor: the topic and partition at which the next page starts. */
     public record Cursor(String topicName, int partitionIndex) {}
 
     /**
-     * A partition.
+     * The per-partition data of the DescribeTopicPartitions response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param partitionIndex the partition's number within the topic
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param replicaNodes the brokers that hold the partition, the preferred leader first
-     * @param isrNodes the replicas that are in sync
-     * @param eligibleLeaderReplicas the replicas that may still lead though not in sync (KIP-966),
-     *     or null
-     * @param lastKnownElr the last replicas that could lead, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param replicaNodes the assigned replicas, preferred leader first
+     * @param isrNodes the in-sync replicas
+     * @param eligibleLeaderReplicas the replicas outside the ISR that are still eligible to become
+     *     leader (KIP-966), or null
+     * @param lastKnownElr the last known eligible leader replicas, or null
      * @param offlineReplicas the replicas whose broker or log directory is down
      */
     public record Partition(

@@ -5,43 +5,37 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * State of transactional ids.
+ * Returns the transaction state of transactional ids.
  *
- * <p>Key 65, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 65, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeTransactions {
 
   private DescribeTransactions() {}
 
-  /**
-   * What is asked.
-   *
-   * @param transactionalIds the transactional ids
-   */
+  /** The DescribeTransactions request. */
   @Api(ApiKey.DESCRIBE_TRANSACTIONS)
   public record Request(List<String> transactionalIds) {}
 
   /**
-   * What is answered.
+   * The DescribeTransactions response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    * @param transactionStates one entry per transaction
    */
   @Api(ApiKey.DESCRIBE_TRANSACTIONS)
   public record Response(int throttleTimeMs, List<TransactionState> transactionStates) {
 
     /**
-     * A transaction and how it stands.
+     * The state of one transactional id.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param transactionalId the id that the producer's transactions go by
-     * @param transactionState the state of the transaction, by name
-     * @param transactionTimeoutMs how long a transaction may stay open, in milliseconds
-     * @param transactionStartTimeMs when the transaction began, in milliseconds since 1970, or -1
-     * @param producerId the producer's id, or -1
-     * @param producerEpoch the epoch that fences older instances of the producer, or -1
-     * @param topics the topics, each with its partitions
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param transactionState the name of the transaction's state
+     * @param transactionTimeoutMs the maximum time that a transaction may stay open
+     * @param transactionStartTimeMs when the transaction began, in epoch milliseconds, or -1
+     * @param producerId the producer id, or -1
+     * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
      */
     public record TransactionState(
         short errorCode,
@@ -54,10 +48,9 @@ public final class DescribeTransactions {
         List<TopicData> topics) {}
 
     /**
-     * A topic.
+     * The per-topic data of the DescribeTransactions response.
      *
-     * @param topic the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record TopicData(String topic, List<Integer> partitions) {}
   }

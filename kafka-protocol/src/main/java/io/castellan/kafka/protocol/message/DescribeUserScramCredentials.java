@@ -6,49 +6,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * List SCRAM credentials (mechanism and iterations).
+ * Lists the mechanism and iteration count of users' SCRAM credentials.
  *
- * <p>Key 50, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 50, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class DescribeUserScramCredentials {
 
   private DescribeUserScramCredentials() {}
 
   /**
-   * What is asked.
+   * The DescribeUserScramCredentials request.
    *
    * @param users the users to describe; null or empty for all
    */
   @Api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS)
   public record Request(@Nullable List<UserName> users) {
 
-    /**
-     * A user.
-     *
-     * @param name the user's name
-     */
+    /** A user whose SCRAM credentials are requested. */
     public record UserName(String name) {}
   }
 
   /**
-   * What is answered.
+   * The DescribeUserScramCredentials response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param results one result per requested item
    */
   @Api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS)
   public record Response(
       int throttleTimeMs, short errorCode, @Nullable String errorMessage, List<Result> results) {
 
     /**
-     * An outcome.
+     * The result for one user.
      *
-     * @param user the user's name
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      * @param credentialInfos the mechanisms that the user has credentials for
      */
     public record Result(
@@ -58,10 +53,10 @@ public final class DescribeUserScramCredentials {
         List<CredentialInfo> credentialInfos) {}
 
     /**
-     * A mechanism that a user has credentials for.
+     * The mechanism and iteration count of one SCRAM credential.
      *
      * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
-     * @param iterations how many rounds the password was hashed
+     * @param iterations the SCRAM iteration count
      */
     public record CredentialInfo(byte mechanism, int iterations) {}
   }

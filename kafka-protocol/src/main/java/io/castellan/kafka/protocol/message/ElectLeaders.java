@@ -8,20 +8,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Preferred (0) or unclean (1) leader election.
+ * Triggers a preferred or unclean leader election.
  *
- * <p>Key 43, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 43, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class ElectLeaders {
 
   private ElectLeaders() {}
 
   /**
-   * What is asked.
+   * The ElectLeaders request.
    *
-   * @param electionType 0 elects the preferred replica, 1 any replica if none is in sync
-   * @param topicPartitions the partitions; null for all
-   * @param timeoutMs how long the broker may take, in milliseconds
+   * @param electionType 0 for a preferred leader election, 1 for an unclean election
+   * @param topicPartitions the partitions, or null for all
+   * @param timeoutMs the maximum time to wait for the operation to complete
    */
   @Api(ApiKey.ELECT_LEADERS)
   public record Request(
@@ -30,21 +30,20 @@ public final class ElectLeaders {
       @Default("60000") int timeoutMs) {
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topic the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(String topic, List<Integer> partitions) {}
   }
 
   /**
-   * What is answered.
+   * The ElectLeaders response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param replicaElectionResults one outcome per topic
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param replicaElectionResults one result per topic
    */
   @Api(ApiKey.ELECT_LEADERS)
   public record Response(
@@ -53,19 +52,17 @@ public final class ElectLeaders {
       List<ReplicaElectionResult> replicaElectionResults) {
 
     /**
-     * A topic.
+     * The per-topic data of the ElectLeaders response.
      *
-     * @param topic the topic's name
-     * @param partitionResult one outcome per partition
+     * @param partitionResult one result per partition
      */
     public record ReplicaElectionResult(String topic, List<PartitionResult> partitionResult) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ElectLeaders response.
      *
-     * @param partitionId the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record PartitionResult(
         int partitionId, short errorCode, @Nullable String errorMessage) {}

@@ -7,34 +7,33 @@ import io.castellan.kafka.protocol.schema.Ignorable;
 import io.castellan.kafka.protocol.schema.Since;
 
 /**
- * Commit or abort.
+ * Commits or aborts a transaction.
  *
- * <p>Key 26, versions 0 to 5, flexible since 3. Sent by clients.
+ * <p>API key 26, versions 0 to 5, flexible since version 3. Sent by clients.
  */
 public final class EndTxn {
 
   private EndTxn() {}
 
   /**
-   * What is asked.
+   * The EndTxn request.
    *
-   * @param transactionalId the id that the producer's transactions go by
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
-   * @param committed whether to commit; else abort
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
+   * @param committed true to commit, false to abort
    */
   @Api(ApiKey.END_TXN)
   public record Request(
       String transactionalId, long producerId, short producerEpoch, boolean committed) {}
 
   /**
-   * What is answered.
+   * The EndTxn response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
    */
   @Api(ApiKey.END_TXN)
   public record Response(

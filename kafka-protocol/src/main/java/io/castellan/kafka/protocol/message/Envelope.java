@@ -7,19 +7,19 @@ import io.castellan.kafka.protocol.schema.Default;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwarded client request with principal.
+ * Wraps a client request, with the client's principal, for forwarding to the controller.
  *
- * <p>Key 58, version 0, flexible since 0. Sent by brokers, to the controller.
+ * <p>API key 58, version 0, flexible since version 0. Sent by brokers to the controller.
  */
 public final class Envelope {
 
   private Envelope() {}
 
   /**
-   * What is asked.
+   * The Envelope request.
    *
    * @param requestData the client's request, header included
-   * @param requestPrincipal who the client is, serialized; null when unknown
+   * @param requestPrincipal the client's serialized principal, or null if unknown
    * @param clientHostAddress the client's address: 4 or 16 bytes
    */
   @Api(ApiKey.ENVELOPE)
@@ -27,10 +27,10 @@ public final class Envelope {
       Bytes requestData, @Nullable Bytes requestPrincipal, Bytes clientHostAddress) {}
 
   /**
-   * What is answered.
+   * The Envelope response.
    *
    * @param responseData the response to the client, header included, or null
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.ENVELOPE)
   public record Response(@Default("null") @Nullable Bytes responseData, short errorCode) {}

@@ -5,31 +5,31 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.schema.Api;
 
 /**
- * Expire.
+ * Expires a delegation token, immediately or after a given period.
  *
- * <p>Key 40, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 40, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class ExpireDelegationToken {
 
   private ExpireDelegationToken() {}
 
   /**
-   * What is asked.
+   * The ExpireDelegationToken request.
    *
-   * @param hmac the secret of the delegation token
-   * @param expiryTimePeriodMs when the token shall expire, in milliseconds from now; negative for
-   *     at once
+   * @param hmac the delegation token's HMAC, which is its secret
+   * @param expiryTimePeriodMs the time from now until the token expires; a negative value expires
+   *     it immediately
    */
   @Api(ApiKey.EXPIRE_DELEGATION_TOKEN)
   public record Request(Bytes hmac, long expiryTimePeriodMs) {}
 
   /**
-   * What is answered.
+   * The ExpireDelegationToken response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param expiryTimestampMs when the token expires, in milliseconds since 1970
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param expiryTimestampMs when the token expires, in epoch milliseconds
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.EXPIRE_DELEGATION_TOKEN)
   public record Response(short errorCode, long expiryTimestampMs, int throttleTimeMs) {}

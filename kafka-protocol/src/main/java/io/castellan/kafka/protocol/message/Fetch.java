@@ -13,31 +13,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read from an offset; follower replication uses the same API (replica id &gt;= 0); long poll by
- * min bytes/max wait.
+ * Reads records from an offset, waiting until {@code minBytes} are available or {@code maxWaitMs}
+ * has passed. Followers replicate with the same API, using a replica id &gt;= 0.
  *
- * <p>Key 1, versions 0 to 18, flexible since 12. Sent by clients and brokers.
+ * <p>API key 1, versions 0 to 18, flexible since version 12. Sent by clients and brokers.
  */
 public final class Fetch {
 
   private Fetch() {}
 
   /**
-   * What is asked.
+   * The Fetch request.
    *
-   * @param clusterId the cluster that the client means, or null to be served by any
-   * @param replicaId the id of the follower that asks, or -1 for a consumer; in replicaState since
-   *     version 15
-   * @param replicaState who the follower is (KIP-903)
-   * @param maxWaitMs how long to wait for enough records, in milliseconds
-   * @param minBytes how many bytes of records to wait for
-   * @param maxBytes how many bytes of records to send at most; the first batch may be larger
-   * @param isolationLevel 0 reads up to the high watermark, 1 only what is committed
-   * @param sessionId the fetch session, or 0 without one (KIP-227)
-   * @param sessionEpoch the request's number in the session: 0 opens one, -1 closes or avoids one
-   * @param topics the topics, each with its partitions
-   * @param forgottenTopicsData partitions that leave the session
-   * @param rackId the client's rack, for reading from a replica near it
+   * @param clusterId the cluster id that the client expects, or null for any
+   * @param replicaId the follower's broker id, or -1 for a consumer; moved to {@code replicaState}
+   *     in version 15
+   * @param replicaState the follower's broker id and epoch (KIP-903)
+   * @param maxWaitMs the maximum time to wait for {@code minBytes} of records
+   * @param minBytes the minimum number of record bytes to return
+   * @param maxBytes the maximum number of record bytes to return; the first batch may exceed it
+   * @param isolationLevel 0 for read_uncommitted, 1 for read_committed
+   * @param sessionId the fetch session id, or 0 if there is no session (KIP-227)
+   * @param sessionEpoch the fetch session epoch: 0 creates a session, -1 closes it or fetches
+   *     without one
+   * @param forgottenTopicsData the partitions to remove from the session
+   * @param rackId the consumer's rack, for fetching from the closest replica
    */
   @Api(ApiKey.FETCH)
   public record Request(
@@ -55,19 +55,17 @@ public final class Fetch {
       @Since(11) @Ignorable String rackId) {
 
     /**
-     * A follower.
+     * The id and broker epoch of the fetching follower.
      *
-     * @param replicaId the id of the follower that asks, or -1 for a consumer
-     * @param replicaEpoch the epoch that the follower registered with, or -1
+     * @param replicaId the follower's broker id, or -1 for a consumer
+     * @param replicaEpoch the follower's broker epoch, or -1
      */
     public record ReplicaState(@Default("-1") int replicaId, @Default("-1") long replicaEpoch) {}
 
     /**
-     * A topic.
+     * The per-topic data of the Fetch request.
      *
-     * @param topic the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(
         @Until(13) @Ignorable String topic,
@@ -75,11 +73,10 @@ public final class Fetch {
         List<Partition> partitions) {}
 
     /**
-     * A topic of which partitions leave the session.
+     * The partitions of one topic to remove from the session.
      *
-     * @param topic the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record ForgottenTopic(
         @Until(13) @Ignorable String topic,
@@ -87,16 +84,15 @@ public final class Fetch {
         List<Integer> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the Fetch request.
      *
-     * @param partition the partition's number within the topic
-     * @param currentLeaderEpoch the epoch that the client believes in, or -1; another one is
-     *     refused (KIP-320)
+     * @param currentLeaderEpoch the leader epoch known to the client, or -1; a mismatch is rejected
+     *     (KIP-320)
      * @param fetchOffset the offset to read from
-     * @param lastFetchedEpoch the epoch of the last record that the follower has, or -1
-     * @param logStartOffset the first offset that the follower has, -1 for a consumer
-     * @param partitionMaxBytes how many bytes of this partition to send at most; the first batch
-     *     may be larger
+     * @param lastFetchedEpoch the leader epoch of the follower's last record, or -1
+     * @param logStartOffset the follower's log start offset, or -1 for a consumer
+     * @param partitionMaxBytes the maximum number of bytes to return for this partition; the first
+     *     batch may exceed it
      * @param replicaDirectoryId the id of the follower's log directory
      * @param highWatermark the high watermark that the follower knows (KIP-1166)
      */
@@ -112,14 +108,14 @@ public final class Fetch {
   }
 
   /**
-   * What is answered.
+   * The Fetch response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong with the session or the whole request, or 0; see ErrorCode
-   * @param sessionId the fetch session, or 0 without one (KIP-227)
-   * @param responses the topics with what was read
-   * @param nodeEndpoints where the brokers named as current leaders are reached
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the top-level or fetch session {@code ErrorCode}, or 0 on success
+   * @param sessionId the fetch session id, or 0 if there is no session (KIP-227)
+   * @param responses the fetched data, by topic
+   * @param nodeEndpoints the endpoints of the brokers listed in {@code currentLeader}
    */
   @Api(ApiKey.FETCH)
   public record Response(
@@ -130,11 +126,9 @@ public final class Fetch {
       @Since(16) @Tag(0) List<NodeEndpoint> nodeEndpoints) {
 
     /**
-     * A topic.
+     * The per-topic data of the Fetch response.
      *
-     * @param topic the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record FetchableTopicResponse(
         @Until(13) @Ignorable String topic,
@@ -142,9 +136,8 @@ public final class Fetch {
         List<PartitionData> partitions) {}
 
     /**
-     * A broker and where it is reached.
+     * A broker's id and endpoint.
      *
-     * @param nodeId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null
@@ -153,21 +146,21 @@ public final class Fetch {
         int nodeId, String host, int port, @Default("null") @Nullable String rack) {}
 
     /**
-     * A partition.
+     * The per-partition data of the Fetch response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param highWatermark the offset up to which records are replicated, exclusive
-     * @param lastStableOffset the offset before which no transaction is open, exclusive; -1 when
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param highWatermark the high watermark: all records below it are replicated
+     * @param lastStableOffset the last stable offset, below which no transaction is open, or -1 if
      *     unknown
-     * @param logStartOffset the first offset of the log, or -1 when unknown
-     * @param divergingEpoch where the follower's log parts from the leader's (KIP-595)
-     * @param currentLeader who leads now, when the client asked the wrong broker
+     * @param logStartOffset the log start offset, or -1 if unknown
+     * @param divergingEpoch the point at which the follower's log diverges from the leader's
+     *     (KIP-595)
+     * @param currentLeader the current leader, if the request was sent to the wrong broker
      * @param snapshotId the snapshot to fetch instead (KRaft)
-     * @param abortedTransactions the aborted transactions within the records; null when not asked
-     *     for
+     * @param abortedTransactions the aborted transactions in the fetched range, or null if not
+     *     requested
      * @param preferredReadReplica the replica that the consumer should read from, or -1 (KIP-392)
-     * @param records the record batches, as bytes that are not copied
+     * @param records the record batches, which are referenced and not copied
      */
     public record PartitionData(
         int partitionIndex,
@@ -183,7 +176,7 @@ public final class Fetch {
         @Nullable RecordsPayload records) {}
 
     /**
-     * The end of the common part of two logs.
+     * The epoch and end offset up to which the follower's log matches the leader's.
      *
      * @param epoch the largest epoch that both logs have, or -1
      * @param endOffset the end of that epoch, exclusive, or -1
@@ -191,15 +184,15 @@ public final class Fetch {
     public record EpochEndOffset(@Default("-1") int epoch, @Default("-1") long endOffset) {}
 
     /**
-     * The leader of a partition.
+     * The id and epoch of a partition's leader.
      *
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record LeaderIdAndEpoch(@Default("-1") int leaderId, @Default("-1") int leaderEpoch) {}
 
     /**
-     * A snapshot of the metadata log.
+     * Identifies a snapshot of the KRaft metadata log.
      *
      * @param endOffset the end of the snapshot, exclusive, or -1
      * @param epoch the epoch of the snapshot, or -1
@@ -207,7 +200,7 @@ public final class Fetch {
     public record SnapshotId(@Default("-1") long endOffset, @Default("-1") int epoch) {}
 
     /**
-     * A transaction of which records are to be left out.
+     * An aborted transaction, whose records a read_committed consumer must skip.
      *
      * @param producerId the producer whose transaction was aborted
      * @param firstOffset the first offset of the transaction in the partition

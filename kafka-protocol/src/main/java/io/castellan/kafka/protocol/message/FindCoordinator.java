@@ -9,18 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinator of key: type 0 group, 1 transaction, 2 share (v6+, broker internal).
+ * Finds the group, transaction or share coordinator for a key. Share coordinator lookups require
+ * version 6 and are internal to brokers.
  *
- * <p>Key 10, versions 0 to 6, flexible since 3. Sent by clients.
+ * <p>API key 10, versions 0 to 6, flexible since version 3. Sent by clients.
  */
 public final class FindCoordinator {
 
   private FindCoordinator() {}
 
   /**
-   * What is asked.
+   * The FindCoordinator request.
    *
-   * @param key the group's or the transactional id
+   * @param key the group id or transactional id
    * @param keyType 0 group, 1 transaction, 2 share
    * @param coordinatorKeys the keys to look up
    */
@@ -29,16 +30,16 @@ public final class FindCoordinator {
       @Until(4) String key, @Since(1) byte keyType, @Since(4) List<String> coordinatorKeys) {}
 
   /**
-   * What is answered.
+   * The FindCoordinator response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    * @param nodeId the coordinator's broker id
    * @param host the coordinator's host
    * @param port the coordinator's port
-   * @param coordinators one per key
+   * @param coordinators one entry per coordinator key
    */
   @Api(ApiKey.FIND_COORDINATOR)
   public record Response(
@@ -51,14 +52,14 @@ public final class FindCoordinator {
       @Since(4) List<Coordinator> coordinators) {
 
     /**
-     * A coordinator.
+     * The coordinator found for one key.
      *
      * @param key the key that was looked up
      * @param nodeId the coordinator's broker id
      * @param host the coordinator's host
      * @param port the coordinator's port
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record Coordinator(
         String key,

@@ -6,34 +6,34 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * Client telemetry: subscription.
+ * Returns the client's telemetry subscription.
  *
- * <p>Key 71, version 0, flexible since 0. Sent by clients.
+ * <p>API key 71, version 0, flexible since version 0. Sent by clients.
  */
 public final class GetTelemetrySubscriptions {
 
   private GetTelemetrySubscriptions() {}
 
   /**
-   * What is asked.
+   * The GetTelemetrySubscriptions request.
    *
-   * @param clientInstanceId the id of one running client for telemetry; zero before it has one
+   * @param clientInstanceId the client instance id, or zero if none has been assigned yet
    */
   @Api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS)
   public record Request(Uuid clientInstanceId) {}
 
   /**
-   * What is answered.
+   * The GetTelemetrySubscriptions response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param clientInstanceId the id of one running client for telemetry; zero before it has one
-   * @param subscriptionId the version of the subscription
-   * @param acceptedCompressionTypes the codecs that may be used, the best first
-   * @param pushIntervalMs how often to push, in milliseconds
-   * @param telemetryMaxBytes how large a push may be, in bytes
-   * @param deltaTemporality whether counters are sent as differences
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param clientInstanceId the client instance id, or zero if none has been assigned yet
+   * @param subscriptionId the id of the current telemetry subscription
+   * @param acceptedCompressionTypes the accepted compression types, in order of preference
+   * @param pushIntervalMs the interval between pushes
+   * @param telemetryMaxBytes the maximum size of a push
+   * @param deltaTemporality whether counters are sent as deltas instead of cumulative values
    * @param requestedMetrics prefixes of the metrics to push; empty for none, one empty string for
    *     all
    */

@@ -10,23 +10,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classic group and its members, as {@code __consumer_offsets} keeps them. The int16 version
- * stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores a classic group and its members. The int16
+ * version that precedes the key and the value is not part of these schemas.
  */
 public final class GroupMetadataRecord {
   private GroupMetadataRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(first = 2, last = 2)
   public record Key(String group) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param protocolType "consumer" for consumers; empty for a group that only holds offsets
-   * @param protocol the assignment strategy; null without members
-   * @param leader the leading member's id; null without members
-   * @param currentStateTimestamp since when the group is in its state, milliseconds; -1 unknown
+   * @param protocolType "consumer" for consumer groups; empty for a group that only stores offsets
+   * @param protocol the assignment strategy, or null if the group is empty
+   * @param leader the member id of the group leader, or null if the group is empty
+   * @param currentStateTimestamp the time at which the group entered its current state, in
+   *     milliseconds, or -1 if unknown
    */
   @Versions(last = 4, flexibleSince = 4)
   public record Value(
@@ -38,12 +39,13 @@ public final class GroupMetadataRecord {
       List<Member> members) {
 
     /**
-     * A member.
+     * The stored metadata of a classic group member.
      *
-     * @param rebalanceTimeout milliseconds; -1 when it is the session timeout
-     * @param sessionTimeout milliseconds
-     * @param subscription what it told its leader
-     * @param assignment what its leader gave it
+     * @param rebalanceTimeout the rebalance timeout in milliseconds, or -1 to use the session
+     *     timeout
+     * @param sessionTimeout the session timeout in milliseconds
+     * @param subscription the subscription that the member sent in JoinGroup
+     * @param assignment the assignment that the group leader computed for the member
      */
     public record Member(
         String memberId,

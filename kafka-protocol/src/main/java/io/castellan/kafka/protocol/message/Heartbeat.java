@@ -8,21 +8,20 @@ import io.castellan.kafka.protocol.schema.Since;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classic group: keep alive.
+ * Keeps a member of a classic group alive.
  *
- * <p>Key 12, versions 0 to 4, flexible since 4. Sent by clients.
+ * <p>API key 12, versions 0 to 4, flexible since version 4. Sent by clients.
  */
 public final class Heartbeat {
 
   private Heartbeat() {}
 
   /**
-   * What is asked.
+   * The Heartbeat request.
    *
-   * @param groupId the group's id
-   * @param generationId the generation of the group
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param groupInstanceId the id of a static member, or null
+   * @param generationId the group's generation
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param groupInstanceId the {@code group.instance.id} of a static member, or null
    */
   @Api(ApiKey.HEARTBEAT)
   public record Request(
@@ -32,11 +31,11 @@ public final class Heartbeat {
       @Since(3) @Default("null") @Nullable String groupInstanceId) {}
 
   /**
-   * What is answered.
+   * The Heartbeat response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.HEARTBEAT)
   public record Response(@Since(1) @Ignorable int throttleTimeMs, short errorCode) {}

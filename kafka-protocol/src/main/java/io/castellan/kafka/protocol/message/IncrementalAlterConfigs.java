@@ -6,60 +6,55 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Set/delete/append/subtract single keys.
+ * Sets, deletes, appends to or subtracts from individual config keys.
  *
- * <p>Key 44, versions 0 to 1, flexible since 1. Sent by administrative clients.
+ * <p>API key 44, versions 0 to 1, flexible since version 1. Sent by admin clients.
  */
 public final class IncrementalAlterConfigs {
 
   private IncrementalAlterConfigs() {}
 
   /**
-   * What is asked.
+   * The IncrementalAlterConfigs request.
    *
-   * @param resources the resources, each with what is asked or told of it
-   * @param validateOnly whether to check only, and change nothing
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.INCREMENTAL_ALTER_CONFIGS)
   public record Request(List<AlterConfigsResource> resources, boolean validateOnly) {
 
     /**
-     * A resource.
+     * The per-resource data of the IncrementalAlterConfigs request.
      *
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
-     * @param configs names and values of the configuration
+     * @param resourceType the resource type code
      */
     public record AlterConfigsResource(
         byte resourceType, String resourceName, List<AlterableConfig> configs) {}
 
     /**
-     * A setting.
+     * A config entry in the IncrementalAlterConfigs request.
      *
-     * @param name the setting's name
      * @param configOperation 0 set, 1 delete, 2 append, 3 subtract
-     * @param value the value; null to delete the setting
+     * @param value the config value, or null when deleting it
      */
     public record AlterableConfig(String name, byte configOperation, @Nullable String value) {}
   }
 
   /**
-   * What is answered.
+   * The IncrementalAlterConfigs response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param responses one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param responses one result per requested item
    */
   @Api(ApiKey.INCREMENTAL_ALTER_CONFIGS)
   public record Response(int throttleTimeMs, List<AlterConfigsResourceResponse> responses) {
 
     /**
-     * A resource.
+     * The per-resource data of the IncrementalAlterConfigs response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param resourceType the kind of resource, as a code
-     * @param resourceName the name of the resource
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param resourceType the resource type code
      */
     public record AlterConfigsResourceResponse(
         short errorCode, @Nullable String errorMessage, byte resourceType, String resourceName) {}

@@ -8,21 +8,21 @@ import io.castellan.kafka.protocol.schema.Since;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocate or bump producer id/epoch; aborts an open transaction of the id.
+ * Allocates a producer id or bumps its epoch, aborting any open transaction of the transactional
+ * id.
  *
- * <p>Key 22, versions 0 to 5, flexible since 2. Sent by clients.
+ * <p>API key 22, versions 0 to 5, flexible since version 2. Sent by clients.
  */
 public final class InitProducerId {
 
   private InitProducerId() {}
 
   /**
-   * What is asked.
+   * The InitProducerId request.
    *
-   * @param transactionalId the id that the producer's transactions go by
-   * @param transactionTimeoutMs how long a transaction may stay open, in milliseconds
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
+   * @param transactionTimeoutMs the maximum time that a transaction may stay open
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
    */
   @Api(ApiKey.INIT_PRODUCER_ID)
   public record Request(
@@ -32,13 +32,13 @@ public final class InitProducerId {
       @Since(3) @Default("-1") short producerEpoch) {}
 
   /**
-   * What is answered.
+   * The InitProducerId response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
    */
   @Api(ApiKey.INIT_PRODUCER_ID)
   public record Response(

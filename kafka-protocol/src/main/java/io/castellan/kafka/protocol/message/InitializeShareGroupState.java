@@ -8,63 +8,54 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share state: initialize.
+ * Initializes share-partition state in the share coordinator.
  *
- * <p>Key 83, version 0, flexible since 0. Sent by brokers.
+ * <p>API key 83, version 0, flexible since version 0. Sent by brokers.
  */
 public final class InitializeShareGroupState {
 
   private InitializeShareGroupState() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The InitializeShareGroupState request. */
   @Api(ApiKey.INITIALIZE_SHARE_GROUP_STATE)
   public record Request(String groupId, List<InitializeStateData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the InitializeShareGroupState request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record InitializeStateData(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the InitializeShareGroupState request.
      *
-     * @param partition the partition's number within the topic
      * @param stateEpoch the epoch of the share-partition's state
-     * @param startOffset the first offset that is still to be delivered, or -1
+     * @param startOffset the share-partition start offset, or -1
      */
     public record PartitionData(int partition, int stateEpoch, long startOffset) {}
   }
 
   /**
-   * What is answered.
+   * The InitializeShareGroupState response.
    *
-   * @param results one outcome per thing asked for
+   * @param results one result per requested item
    */
   @Api(ApiKey.INITIALIZE_SHARE_GROUP_STATE)
   public record Response(List<InitializeStateResult> results) {
 
     /**
-     * A topic.
+     * The per-topic data of the InitializeShareGroupState response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record InitializeStateResult(Uuid topicId, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the InitializeShareGroupState response.
      *
-     * @param partition the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record PartitionResult(
         int partition, short errorCode, @Default("null") @Nullable String errorMessage) {}

@@ -11,26 +11,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classic group: join / rebalance.
+ * Joins a classic group, or rejoins it during a rebalance.
  *
- * <p>Key 11, versions 0 to 9, flexible since 6. Sent by clients.
+ * <p>API key 11, versions 0 to 9, flexible since version 6. Sent by clients.
  */
 public final class JoinGroup {
 
   private JoinGroup() {}
 
   /**
-   * What is asked.
+   * The JoinGroup request.
    *
-   * @param groupId the group's id
-   * @param sessionTimeoutMs how long a member may be silent, in milliseconds
-   * @param rebalanceTimeoutMs how long members have to rejoin or to give up partitions, in
-   *     milliseconds
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param groupInstanceId the id of a static member, or null
-   * @param protocolType what kind of group it is, such as consumer
-   * @param protocols the assignors that the member offers, the best first
-   * @param reason why, for the log, or null
+   * @param sessionTimeoutMs the time without a heartbeat after which the member is removed
+   * @param rebalanceTimeoutMs the maximum time that the member may take to rejoin or revoke
+   *     partitions
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param groupInstanceId the {@code group.instance.id} of a static member, or null
+   * @param protocolType the group's protocol type, such as consumer
+   * @param protocols the protocols (assignors) that the member supports, in order of preference
+   * @param reason the reason to log on the broker, or null
    */
   @Api(ApiKey.JOIN_GROUP)
   public record Request(
@@ -44,26 +43,27 @@ public final class JoinGroup {
       @Since(8) @Ignorable @Default("null") @Nullable String reason) {
 
     /**
-     * An assignor that a member offers.
+     * A group protocol (assignor) that the member supports.
      *
      * @param name the assignor's name
-     * @param metadata the member's subscription, as the protocol type defines it
+     * @param metadata the member's subscription, serialized according to the protocol type
      */
     public record Protocol(String name, Bytes metadata) {}
   }
 
   /**
-   * What is answered.
+   * The JoinGroup response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param generationId the generation of the group
-   * @param protocolType what kind of group it is, such as consumer
-   * @param protocolName the assignor that all members understand; null in an error since version 7
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param generationId the group's generation
+   * @param protocolType the group's protocol type, such as consumer
+   * @param protocolName the selected protocol (assignor), which all members support; null on error
+   *     since version 7
    * @param leader the id of the member that computes the assignment
    * @param skipAssignment whether the leader need not compute an assignment (KIP-814)
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
+   * @param memberId the member id, or empty if none has been assigned yet
    * @param members the members with their subscriptions; only the leader gets them
    */
   @Api(ApiKey.JOIN_GROUP)
@@ -79,11 +79,11 @@ public final class JoinGroup {
       List<Member> members) {
 
     /**
-     * A member of a group.
+     * A group member in the JoinGroup response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param groupInstanceId the id of a static member, or null
-     * @param metadata the member's subscription, as the protocol type defines it
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param groupInstanceId the {@code group.instance.id} of a static member, or null
+     * @param metadata the member's subscription, serialized according to the protocol type
      */
     public record Member(
         String memberId,

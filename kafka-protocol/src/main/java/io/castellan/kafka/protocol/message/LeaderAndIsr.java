@@ -10,25 +10,25 @@ import io.castellan.kafka.protocol.schema.Until;
 import java.util.List;
 
 /**
- * Make a broker leader or follower of partitions.
+ * Makes a broker the leader or a follower of partitions.
  *
- * <p>Key 4, versions 0 to 7, flexible since 4. Sent by the controller, to brokers.
+ * <p>API key 4, versions 0 to 7, flexible since version 4. Sent by the controller to brokers.
  */
 public final class LeaderAndIsr {
 
   private LeaderAndIsr() {}
 
   /**
-   * What is asked.
+   * The LeaderAndIsr request.
    *
    * @param controllerId the id of the controller, or -1
-   * @param isKRaftController whether the controller is one of KRaft
-   * @param controllerEpoch the epoch of the controller, which fences its predecessors
-   * @param brokerEpoch the zxid that the broker registered with, or -1
-   * @param type 0 when unknown, 1 for a change, 2 for the full state
+   * @param isKRaftController whether the sender is a KRaft controller
+   * @param controllerEpoch the controller epoch, which fences earlier controllers
+   * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
+   * @param type 0 unknown, 1 incremental, 2 full
    * @param ungroupedPartitionStates the partitions to lead or follow
    * @param topicStates the partitions to lead or follow, by topic
-   * @param liveLeaders where the leaders are reached
+   * @param liveLeaders the endpoints of the live leaders
    */
   @Api(ApiKey.LEADER_AND_ISR)
   public record Request(
@@ -42,21 +42,20 @@ public final class LeaderAndIsr {
       List<LiveLeader> liveLeaders) {
 
     /**
-     * A partition.
+     * The per-partition data of the LeaderAndIsr request.
      *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     * @param controllerEpoch the epoch of the controller, which fences its predecessors
-     * @param leader the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param isr the replicas that are in sync
-     * @param partitionEpoch the version of the partition's state; the version of its znode under
-     *     ZooKeeper
-     * @param replicas the brokers that hold the partition, the preferred leader first
+     * @param controllerEpoch the controller epoch, which fences earlier controllers
+     * @param leader the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param isr the in-sync replicas
+     * @param partitionEpoch the partition epoch, which in ZooKeeper mode is the version of the
+     *     partition state znode
+     * @param replicas the assigned replicas, preferred leader first
      * @param addingReplicas the replicas that a reassignment adds
      * @param removingReplicas the replicas that a reassignment removes
      * @param isNew whether the replica is to be created
-     * @param leaderRecoveryState 1 while the leader recovers from an unclean election, else 0
+     * @param leaderRecoveryState 1 while the leader is recovering from an unclean election,
+     *     otherwise 0
      */
     public record PartitionState(
         @Until(2) @Ignorable String topicName,
@@ -73,33 +72,24 @@ public final class LeaderAndIsr {
         @Since(6) byte leaderRecoveryState) {}
 
     /**
-     * A topic.
+     * The per-topic data of the LeaderAndIsr request.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionStates the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicState(
         String topicName,
         @Since(5) @Ignorable Uuid topicId,
         List<PartitionState> partitionStates) {}
 
-    /**
-     * A leader and where it is reached.
-     *
-     * @param brokerId the broker's id
-     * @param hostName the broker's host
-     * @param port the port that clients connect to
-     */
+    /** A live partition leader and its endpoint. */
     public record LiveLeader(int brokerId, String hostName, int port) {}
   }
 
   /**
-   * What is answered.
+   * The LeaderAndIsr response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param partitionErrors one outcome per partition
-   * @param topics the topics, each with its partitions
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param partitionErrors one result per partition
    */
   @Api(ApiKey.LEADER_AND_ISR)
   public record Response(
@@ -108,20 +98,18 @@ public final class LeaderAndIsr {
       @Since(5) List<TopicError> topics) {
 
     /**
-     * What became of a partition.
+     * The error code for one partition.
      *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record PartitionError(
         @Until(5) @Ignorable String topicName, int partitionIndex, short errorCode) {}
 
     /**
-     * A topic.
+     * The per-topic data of the LeaderAndIsr response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionErrors one outcome per partition
+     * @param topicId the topic id, or zero if there is none
+     * @param partitionErrors one result per partition
      */
     public record TopicError(Uuid topicId, List<PartitionError> partitionErrors) {}
   }

@@ -10,31 +10,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classic group: leave; v3+ several members (also admin).
+ * Removes members from a classic group. Since version 3 it accepts several members and is also used
+ * by admin clients.
  *
- * <p>Key 13, versions 0 to 5, flexible since 4. Sent by clients.
+ * <p>API key 13, versions 0 to 5, flexible since version 4. Sent by clients.
  */
 public final class LeaveGroup {
 
   private LeaveGroup() {}
 
   /**
-   * What is asked.
+   * The LeaveGroup request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param members the members that leave
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param members the departing members
    */
   @Api(ApiKey.LEAVE_GROUP)
   public record Request(
       String groupId, @Until(3) String memberId, @Since(3) List<MemberIdentity> members) {
 
     /**
-     * A member of a group.
+     * A group member in the LeaveGroup request.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param groupInstanceId the id of a static member, or null
-     * @param reason why, for the log, or null
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param groupInstanceId the {@code group.instance.id} of a static member, or null
+     * @param reason the reason to log on the broker, or null
      */
     public record MemberIdentity(
         String memberId,
@@ -43,12 +43,12 @@ public final class LeaveGroup {
   }
 
   /**
-   * What is answered.
+   * The LeaveGroup response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param members the members that leave
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param members the departing members
    */
   @Api(ApiKey.LEAVE_GROUP)
   public record Response(
@@ -57,11 +57,11 @@ public final class LeaveGroup {
       @Since(3) List<MemberResponse> members) {
 
     /**
-     * A member of a group.
+     * A group member in the LeaveGroup response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param groupInstanceId the id of a static member, or null
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param groupInstanceId the {@code group.instance.id} of a static member, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record MemberResponse(
         String memberId, @Nullable String groupInstanceId, short errorCode) {}

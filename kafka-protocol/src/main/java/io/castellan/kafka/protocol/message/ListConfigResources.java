@@ -8,39 +8,38 @@ import io.castellan.kafka.protocol.schema.Since;
 import java.util.List;
 
 /**
- * V0 client-metrics resources; v1 any config resources.
+ * Lists config resources: client-metrics resources in version 0, any resource type in version 1.
  *
- * <p>Key 74, versions 0 to 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 74, versions 0 to 1, flexible since version 0. Sent by admin clients.
  */
 public final class ListConfigResources {
 
   private ListConfigResources() {}
 
   /**
-   * What is asked.
+   * The ListConfigResources request.
    *
-   * @param resourceTypes the kinds of resource to list; empty for all
+   * @param resourceTypes the resource types to list, or empty for all
    */
   @Api(ApiKey.LIST_CONFIG_RESOURCES)
   public record Request(@Since(1) List<Byte> resourceTypes) {}
 
   /**
-   * What is answered.
+   * The ListConfigResources response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param configResources the resources that have configuration
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param configResources the matching config resources
    */
   @Api(ApiKey.LIST_CONFIG_RESOURCES)
   public record Response(
       int throttleTimeMs, short errorCode, List<ConfigResource> configResources) {
 
     /**
-     * A resource that has configuration.
+     * The name and type of a config resource.
      *
-     * @param resourceName the name of the resource
-     * @param resourceType the kind of resource, as a code
+     * @param resourceType the resource type code
      */
     public record ConfigResource(
         String resourceName, @Since(1) @Ignorable @Default("16") byte resourceType) {}

@@ -7,41 +7,40 @@ import io.castellan.kafka.protocol.schema.Since;
 import java.util.List;
 
 /**
- * List groups of this broker, filters by state (v4+) and type (v5+).
+ * Lists the groups that this broker coordinates, filtered by state (since version 4) and type
+ * (since version 5).
  *
- * <p>Key 16, versions 0 to 5, flexible since 3. Sent by administrative clients.
+ * <p>API key 16, versions 0 to 5, flexible since version 3. Sent by admin clients.
  */
 public final class ListGroups {
 
   private ListGroups() {}
 
   /**
-   * What is asked.
+   * The ListGroups request.
    *
-   * @param statesFilter the states to list; empty for all
-   * @param typesFilter the types to list; empty for all
+   * @param statesFilter the states to list, or empty for all
+   * @param typesFilter the types to list, or empty for all
    */
   @Api(ApiKey.LIST_GROUPS)
   public record Request(@Since(4) List<String> statesFilter, @Since(5) List<String> typesFilter) {}
 
   /**
-   * What is answered.
+   * The ListGroups response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.LIST_GROUPS)
   public record Response(
       @Since(1) @Ignorable int throttleTimeMs, short errorCode, List<ListedGroup> groups) {
 
     /**
-     * A group.
+     * The per-group data of the ListGroups response.
      *
-     * @param groupId the group's id
-     * @param protocolType what kind of group it is, such as consumer
-     * @param groupState the state of the group, by name
+     * @param protocolType the group's protocol type, such as consumer
+     * @param groupState the name of the group's state
      * @param groupType classic, consumer, share or streams
      */
     public record ListedGroup(

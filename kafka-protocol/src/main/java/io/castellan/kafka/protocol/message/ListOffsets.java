@@ -9,21 +9,20 @@ import io.castellan.kafka.protocol.schema.Until;
 import java.util.List;
 
 /**
- * Offset by timestamp or by -1/-2/-3/-4/-5/-6.
+ * Looks up offsets by timestamp, or by a special value such as earliest or latest.
  *
- * <p>Key 2, versions 0 to 11, flexible since 6. Sent by clients and brokers.
+ * <p>API key 2, versions 0 to 11, flexible since version 6. Sent by clients and brokers.
  */
 public final class ListOffsets {
 
   private ListOffsets() {}
 
   /**
-   * What is asked.
+   * The ListOffsets request.
    *
-   * @param replicaId the id of the follower that asks, -1 for a consumer
-   * @param isolationLevel 0 reads up to the high watermark, 1 only what is committed
-   * @param topics the topics, each with its partitions
-   * @param timeoutMs how long a look-up in remote storage may take, in milliseconds
+   * @param replicaId the follower's broker id, or -1 for a consumer
+   * @param isolationLevel 0 for read_uncommitted, 1 for read_committed
+   * @param timeoutMs the timeout for a lookup in remote storage
    */
   @Api(ApiKey.LIST_OFFSETS)
   public record Request(
@@ -32,24 +31,18 @@ public final class ListOffsets {
       List<Topic> topics,
       @Since(10) @Ignorable int timeoutMs) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the ListOffsets request. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ListOffsets request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param currentLeaderEpoch the epoch that the client believes in, or -1; another one is
-     *     refused (KIP-320)
-     * @param timestamp the time to look up, in milliseconds since 1970, or a code below 0: -1
-     *     latest, -2 earliest, -3 largest timestamp, -4 earliest local, -5 latest tiered, -6
-     *     earliest pending upload
-     * @param maxNumOffsets how many offsets to answer with at most
+     * @param currentLeaderEpoch the leader epoch known to the client, or -1; a mismatch is rejected
+     *     (KIP-320)
+     * @param timestamp the timestamp to look up in epoch milliseconds, or a special value: -1
+     *     latest, -2 earliest, -3 max timestamp, -4 earliest local, -5 latest tiered, -6 earliest
+     *     pending upload
+     * @param maxNumOffsets the maximum number of offsets to return
      */
     public record Partition(
         int partitionIndex,
@@ -59,32 +52,25 @@ public final class ListOffsets {
   }
 
   /**
-   * What is answered.
+   * The ListOffsets response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.LIST_OFFSETS)
   public record Response(@Since(2) @Ignorable int throttleTimeMs, List<TopicResponse> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the ListOffsets response. */
     public record TopicResponse(String name, List<PartitionResponse> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ListOffsets response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param oldStyleOffsets up to the asked number of offsets, newest first
-     * @param timestamp the timestamp of the record at the offset, in milliseconds since 1970, or -1
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param oldStyleOffsets up to {@code maxNumOffsets} offsets, newest first
+     * @param timestamp the timestamp of the record at the offset, in epoch milliseconds, or -1
      * @param offset the offset that was found, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record PartitionResponse(
         int partitionIndex,

@@ -7,41 +7,39 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * List reassignments in progress.
+ * Lists the partition reassignments in progress.
  *
- * <p>Key 46, version 0, flexible since 0. Sent by administrative clients.
+ * <p>API key 46, version 0, flexible since version 0. Sent by admin clients.
  */
 public final class ListPartitionReassignments {
 
   private ListPartitionReassignments() {}
 
   /**
-   * What is asked.
+   * The ListPartitionReassignments request.
    *
-   * @param timeoutMs how long the broker may take, in milliseconds
-   * @param topics the partitions to list; null for all
+   * @param timeoutMs the maximum time to wait for the operation to complete
+   * @param topics the partitions to list, or null for all
    */
   @Api(ApiKey.LIST_PARTITION_REASSIGNMENTS)
   public record Request(
       @Default("60000") int timeoutMs, @Default("null") @Nullable List<Topics> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the ListPartitionReassignments request.
      *
-     * @param name the topic's name
-     * @param partitionIndexes the numbers of the partitions
+     * @param partitionIndexes the partition indexes
      */
     public record Topics(String name, List<Integer> partitionIndexes) {}
   }
 
   /**
-   * What is answered.
+   * The ListPartitionReassignments response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    */
   @Api(ApiKey.LIST_PARTITION_REASSIGNMENTS)
   public record Response(
@@ -50,20 +48,14 @@ public final class ListPartitionReassignments {
       @Nullable String errorMessage,
       List<OngoingTopicReassignment> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the ListPartitionReassignments response. */
     public record OngoingTopicReassignment(
         String name, List<OngoingPartitionReassignment> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ListPartitionReassignments response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param replicas the brokers that hold the partition, the preferred leader first
+     * @param replicas the assigned replicas, preferred leader first
      * @param addingReplicas the replicas that a reassignment adds
      * @param removingReplicas the replicas that a reassignment removes
      */

@@ -8,21 +8,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * List transactions.
+ * Lists transactions.
  *
- * <p>Key 66, versions 0 to 2, flexible since 0. Sent by administrative clients.
+ * <p>API key 66, versions 0 to 2, flexible since version 0. Sent by admin clients.
  */
 public final class ListTransactions {
 
   private ListTransactions() {}
 
   /**
-   * What is asked.
+   * The ListTransactions request.
    *
-   * @param stateFilters the states to list; empty for all
-   * @param producerIdFilters the producers to list; empty for all
-   * @param durationFilter list only what has run longer, in milliseconds; negative for all
-   * @param transactionalIdPattern list only ids that match this regular expression; null for all
+   * @param stateFilters the states to list, or empty for all
+   * @param producerIdFilters the producers to list, or empty for all
+   * @param durationFilter lists only transactions that have run longer than this many milliseconds;
+   *     negative for all
+   * @param transactionalIdPattern list only ids that match this regular expression, or null for all
    */
   @Api(ApiKey.LIST_TRANSACTIONS)
   public record Request(
@@ -32,12 +33,12 @@ public final class ListTransactions {
       @Since(2) @Default("null") @Nullable String transactionalIdPattern) {}
 
   /**
-   * What is answered.
+   * The ListTransactions response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param unknownStateFilters the states of the filter that do not exist
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param unknownStateFilters the requested states that the broker does not recognize
    * @param transactionStates one entry per transaction
    */
   @Api(ApiKey.LIST_TRANSACTIONS)
@@ -48,11 +49,10 @@ public final class ListTransactions {
       List<TransactionState> transactionStates) {
 
     /**
-     * A transaction and how it stands.
+     * The state of one transactional id.
      *
-     * @param transactionalId the id that the producer's transactions go by
-     * @param producerId the producer's id, or -1
-     * @param transactionState the state of the transaction, by name
+     * @param producerId the producer id, or -1
+     * @param transactionState the name of the transaction's state
      */
     public record TransactionState(
         String transactionalId, long producerId, String transactionState) {}

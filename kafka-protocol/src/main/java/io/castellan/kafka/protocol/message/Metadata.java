@@ -13,24 +13,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brokers, controller, topics, partitions; may auto-create topics.
+ * Returns the brokers, controller, topics and partitions of the cluster. May auto-create topics.
  *
- * <p>Key 3, versions 0 to 13, flexible since 9. Sent by clients.
+ * <p>API key 3, versions 0 to 13, flexible since version 9. Sent by clients.
  */
 public final class Metadata {
 
   private Metadata() {}
 
   /**
-   * What is asked.
+   * The Metadata request.
    *
    * @param topics the topics to describe: null for all since version 1, an empty list for all in
    *     version 0
    * @param allowAutoTopicCreation whether topics that do not exist may be created
-   * @param includeClusterAuthorizedOperations whether to tell which operations the client may
-   *     perform on the cluster
-   * @param includeTopicAuthorizedOperations whether to tell which operations the client may perform
-   *     on each topic
+   * @param includeClusterAuthorizedOperations whether to include the client's authorized cluster
+   *     operations
+   * @param includeTopicAuthorizedOperations whether to include the client's authorized operations
+   *     for each topic
    */
   @Api(ApiKey.METADATA)
   public record Request(
@@ -40,27 +40,26 @@ public final class Metadata {
       @Since(8) boolean includeTopicAuthorizedOperations) {
 
     /**
-     * A topic.
+     * The per-topic data of the Metadata request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param name the topic's name; null when the id is given
+     * @param topicId the topic id, or zero if there is none
+     * @param name the topic's name, or null if the id is given
      */
     public record Topic(
         @Since(10) @Ignorable Uuid topicId, @NullableSince(10) @Nullable String name) {}
   }
 
   /**
-   * What is answered.
+   * The Metadata response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param brokers the brokers that are alive
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param brokers the live brokers
    * @param clusterId the id of the cluster, or null
    * @param controllerId the id of the controller, or -1
-   * @param topics the topics, each with its partitions
-   * @param clusterAuthorizedOperations a bit for each operation that the client may perform on the
-   *     cluster; the lowest int when not asked for
-   * @param errorCode what went wrong with the whole request, or 0; see ErrorCode
+   * @param clusterAuthorizedOperations a bit field of the client's authorized cluster operations,
+   *     or {@code Integer.MIN_VALUE} if not requested
+   * @param errorCode the top-level {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.METADATA)
   public record Response(
@@ -73,9 +72,8 @@ public final class Metadata {
       @Since(13) @Ignorable short errorCode) {
 
     /**
-     * A broker.
+     * A broker in the Metadata response.
      *
-     * @param nodeId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null
@@ -87,17 +85,17 @@ public final class Metadata {
         @Since(1) @Ignorable @Default("null") @Nullable String rack) {}
 
     /**
-     * A topic.
+     * The per-topic data of the Metadata response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param name the topic's name; null for an id that nobody knows
-     * @param topicId the topic's id; zero when it has none
-     * @param isInternal whether the topic belongs to Kafka itself
-     * @param partitions the partitions of the topic
-     * @param topicAuthorizedOperations a bit for each operation that the client may perform on the
-     *     topic; the lowest int when not asked for
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param name the topic name, or null for an unknown topic id
+     * @param topicId the topic id, or zero if there is none
+     * @param isInternal whether the topic is internal, such as {@code __consumer_offsets}
+     * @param topicAuthorizedOperations a bit field of the client's authorized topic operations, or
+     *     {@code Integer.MIN_VALUE} if not requested
      */
-    @Versions(last = 13, flexibleSince = 9) // of the answer: it is also written by itself
+    // the Metadata response's versions, because a topic is also serialized on its own
+    @Versions(last = 13, flexibleSince = 9)
     public record Topic(
         short errorCode,
         @NullableSince(12) @Nullable String name,
@@ -107,14 +105,13 @@ public final class Metadata {
         @Since(8) @Default("-2147483648") int topicAuthorizedOperations) {}
 
     /**
-     * A partition.
+     * The per-partition data of the Metadata response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param partitionIndex the partition's number within the topic
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param replicaNodes the brokers that hold the partition, the preferred leader first
-     * @param isrNodes the replicas that are in sync
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param replicaNodes the assigned replicas, preferred leader first
+     * @param isrNodes the in-sync replicas
      * @param offlineReplicas the replicas whose broker or log directory is down
      */
     public record Partition(

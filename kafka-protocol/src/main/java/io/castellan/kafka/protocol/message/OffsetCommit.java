@@ -11,25 +11,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commit group offsets; v0 stores in ZooKeeper.
+ * Commits a group's offsets. Version 0 stores them in ZooKeeper.
  *
- * <p>Key 8, versions 0 to 10, flexible since 8. Sent by clients.
+ * <p>API key 8, versions 0 to 10, flexible since version 8. Sent by clients.
  */
 public final class OffsetCommit {
 
   private OffsetCommit() {}
 
   /**
-   * What is asked.
+   * The OffsetCommit request.
    *
-   * @param groupId the group's id
    * @param generationIdOrMemberEpoch the generation of a classic group or the epoch of the member;
    *     -1 outside a group
    * @param memberId the member's id; empty outside a group
-   * @param groupInstanceId the id of a static member, or null
+   * @param groupInstanceId the {@code group.instance.id} of a static member, or null
    * @param retentionTimeMs how long to keep the offsets, in milliseconds; -1 for the broker's
    *     default
-   * @param topics the topics, each with its partitions
    */
   @Api(ApiKey.OFFSET_COMMIT)
   public record Request(
@@ -41,11 +39,9 @@ public final class OffsetCommit {
       List<Topic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the OffsetCommit request.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(
         @Until(10) @Ignorable String name,
@@ -53,14 +49,12 @@ public final class OffsetCommit {
         List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetCommit request.
      *
-     * @param partitionIndex the partition's number within the topic
      * @param committedOffset the next offset that the group will read
      * @param committedLeaderEpoch the leader epoch of the last record that was read, or -1
-     * @param commitTimestamp when the offset counts as committed, in milliseconds since 1970; -1
-     *     for now
-     * @param committedMetadata what the client stores beside the offset, or null
+     * @param commitTimestamp the commit time in epoch milliseconds, or -1 for the current time
+     * @param committedMetadata the client's metadata for the offset, or null
      */
     public record Partition(
         int partitionIndex,
@@ -71,21 +65,18 @@ public final class OffsetCommit {
   }
 
   /**
-   * What is answered.
+   * The OffsetCommit response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.OFFSET_COMMIT)
   public record Response(@Since(3) @Ignorable int throttleTimeMs, List<Topic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the OffsetCommit response.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(
         @Until(10) @Ignorable String name,
@@ -93,10 +84,9 @@ public final class OffsetCommit {
         List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetCommit response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Partition(int partitionIndex, short errorCode) {}
   }

@@ -9,25 +9,25 @@ import io.castellan.kafka.protocol.schema.Until;
 import io.castellan.kafka.protocol.schema.Versions;
 
 /**
- * How far a group got in a partition, as {@code __consumer_offsets} keeps it. The int16 version
- * stands before each half and is not part of it.
+ * The {@code __consumer_offsets} record that stores a group's committed offset for one partition.
+ * The int16 version that precedes the key and the value is not part of these schemas.
  */
 public final class OffsetCommitRecord {
   private OffsetCommitRecord() {}
 
-  /** The record's key; both versions are alike. */
+  /** The record key, which has the same layout in versions 0 and 1. */
   @Versions(last = 1)
   public record Key(String group, String topic, int partition) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param offset the next one to read
-   * @param leaderEpoch of the last record read; -1 unknown
-   * @param metadata the committer's note
-   * @param commitTimestamp milliseconds
-   * @param expireTimestamp milliseconds; -1 for the usual retention
-   * @param topicId of the topic, where it is known (4.x)
+   * @param offset the next offset to consume
+   * @param leaderEpoch the leader epoch of the last consumed record, or -1 if unknown
+   * @param metadata the client's metadata string
+   * @param commitTimestamp the commit time in milliseconds
+   * @param expireTimestamp the expiry time in milliseconds, or -1 for the default retention
+   * @param topicId the topic id, if known (Kafka 4.x)
    */
   @Versions(last = 4, flexibleSince = 4)
   public record Value(

@@ -6,63 +6,42 @@ import io.castellan.kafka.protocol.schema.Ignorable;
 import java.util.List;
 
 /**
- * Delete offsets of topics of a group (group must not be subscribed).
+ * Deletes a group's committed offsets for topics that the group is not subscribed to.
  *
- * <p>Key 47, version 0, never flexible. Sent by administrative clients.
+ * <p>API key 47, version 0, never flexible. Sent by admin clients.
  */
 public final class OffsetDelete {
 
   private OffsetDelete() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The OffsetDelete request. */
   @Api(ApiKey.OFFSET_DELETE)
   public record Request(String groupId, List<Topic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the OffsetDelete request. */
     public record Topic(String name, List<Partition> partitions) {}
 
-    /**
-     * A partition.
-     *
-     * @param partitionIndex the partition's number within the topic
-     */
+    /** The per-partition data of the OffsetDelete request. */
     public record Partition(int partitionIndex) {}
   }
 
   /**
-   * What is answered.
+   * The OffsetDelete response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.OFFSET_DELETE)
   public record Response(short errorCode, @Ignorable int throttleTimeMs, List<Topic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the OffsetDelete response. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetDelete response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Partition(int partitionIndex, short errorCode) {}
   }

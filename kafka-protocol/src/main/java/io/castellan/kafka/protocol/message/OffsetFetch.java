@@ -12,21 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read committed offsets; v0 reads ZooKeeper; v8+ several groups.
+ * Returns committed offsets. Version 0 reads them from ZooKeeper; versions 8 and later accept
+ * several groups.
  *
- * <p>Key 9, versions 0 to 10, flexible since 6. Sent by clients.
+ * <p>API key 9, versions 0 to 10, flexible since version 6. Sent by clients.
  */
 public final class OffsetFetch {
 
   private OffsetFetch() {}
 
   /**
-   * What is asked.
+   * The OffsetFetch request.
    *
-   * @param groupId the group's id
-   * @param topics the partitions to look up; null for all since version 2
-   * @param groups one entry per group
-   * @param requireStable whether to refuse offsets that an open transaction may still change
+   * @param topics the partitions to look up, or null for all since version 2
+   * @param requireStable whether to return an error for offsets with a pending transactional commit
    *     (KIP-447)
    */
   @Api(ApiKey.OFFSET_FETCH)
@@ -37,20 +36,18 @@ public final class OffsetFetch {
       @Since(7) boolean requireStable) {
 
     /**
-     * A topic.
+     * The per-topic data of the OffsetFetch request.
      *
-     * @param name the topic's name
-     * @param partitionIndexes the numbers of the partitions
+     * @param partitionIndexes the partition indexes
      */
     public record Topic(String name, List<Integer> partitionIndexes) {}
 
     /**
-     * A group.
+     * The per-group data of the OffsetFetch request.
      *
-     * @param groupId the group's id
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param memberEpoch the epoch of the assignment that the member has reached
-     * @param topics the partitions to look up; null for all
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param memberEpoch the member's current epoch
+     * @param topics the partitions to look up, or null for all
      */
     public record Group(
         String groupId,
@@ -59,11 +56,10 @@ public final class OffsetFetch {
         @Nullable List<Topics> topics) {}
 
     /**
-     * A topic.
+     * The per-topic data of the OffsetFetch request.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionIndexes the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitionIndexes the partition indexes
      */
     public record Topics(
         @Until(10) @Ignorable String name,
@@ -72,13 +68,11 @@ public final class OffsetFetch {
   }
 
   /**
-   * What is answered.
+   * The OffsetFetch response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.OFFSET_FETCH)
   public record Response(
@@ -87,31 +81,23 @@ public final class OffsetFetch {
       @Since(2) @Until(8) @Ignorable short errorCode,
       @Since(8) List<Group> groups) {
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the OffsetFetch response. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
-     * A group.
+     * The per-group data of the OffsetFetch response.
      *
-     * @param groupId the group's id
-     * @param topics the topics, each with its partitions
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Group(String groupId, List<Topics> topics, short errorCode) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetFetch response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param committedOffset the next offset that the group will read, or -1 when none is committed
+     * @param committedOffset the next offset that the group will read, or -1 if none is committed
      * @param committedLeaderEpoch the leader epoch of the last record that was read, or -1
-     * @param metadata what the client stored beside the offset, or null
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param metadata the client's metadata for the offset, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Partition(
         int partitionIndex,
@@ -121,11 +107,9 @@ public final class OffsetFetch {
         short errorCode) {}
 
     /**
-     * A topic.
+     * The per-topic data of the OffsetFetch response.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topics(
         @Until(10) @Ignorable String name,
@@ -133,13 +117,12 @@ public final class OffsetFetch {
         List<Partitions> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetFetch response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param committedOffset the next offset that the group will read, or -1 when none is committed
+     * @param committedOffset the next offset that the group will read, or -1 if none is committed
      * @param committedLeaderEpoch the leader epoch of the last record that was read, or -1
-     * @param metadata what the client stored beside the offset, or null
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param metadata the client's metadata for the offset, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Partitions(
         int partitionIndex,

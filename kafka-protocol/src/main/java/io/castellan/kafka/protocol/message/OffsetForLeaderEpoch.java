@@ -8,39 +8,32 @@ import io.castellan.kafka.protocol.schema.Since;
 import java.util.List;
 
 /**
- * End offset of a leader epoch, for truncation and consumer validation.
+ * Returns the end offset of a leader epoch, for follower truncation and consumer offset validation.
  *
- * <p>Key 23, versions 0 to 4, flexible since 4. Sent by brokers and clients.
+ * <p>API key 23, versions 0 to 4, flexible since version 4. Sent by brokers and clients.
  */
 public final class OffsetForLeaderEpoch {
 
   private OffsetForLeaderEpoch() {}
 
   /**
-   * What is asked.
+   * The OffsetForLeaderEpoch request.
    *
-   * @param replicaId the id of the follower that asks; -2 for a debugging consumer
-   * @param topics the topics, each with its partitions
+   * @param replicaId the follower's broker id, or -2 for a debugging consumer
    */
   @Api(ApiKey.OFFSET_FOR_LEADER_EPOCH)
   public record Request(
       @Since(3) @Ignorable @Default("-2") int replicaId, List<OffsetForLeaderTopic> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param topic the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the OffsetForLeaderEpoch request. */
     public record OffsetForLeaderTopic(String topic, List<OffsetForLeaderPartition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetForLeaderEpoch request.
      *
-     * @param partition the partition's number within the topic
-     * @param currentLeaderEpoch the epoch that the client believes in, or -1; another one is
-     *     refused (KIP-320)
-     * @param leaderEpoch the epoch to look up; in the answer the largest epoch not above it, or -1
+     * @param currentLeaderEpoch the leader epoch known to the client, or -1; a mismatch is rejected
+     *     (KIP-320)
+     * @param leaderEpoch the leader epoch to look up
      */
     public record OffsetForLeaderPartition(
         int partition,
@@ -49,30 +42,23 @@ public final class OffsetForLeaderEpoch {
   }
 
   /**
-   * What is answered.
+   * The OffsetForLeaderEpoch response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.OFFSET_FOR_LEADER_EPOCH)
   public record Response(
       @Since(2) @Ignorable int throttleTimeMs, List<OffsetForLeaderTopicResult> topics) {
 
-    /**
-     * A topic.
-     *
-     * @param topic the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the OffsetForLeaderEpoch response. */
     public record OffsetForLeaderTopicResult(String topic, List<EpochEndOffset> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the OffsetForLeaderEpoch response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param partition the partition's number within the topic
-     * @param leaderEpoch the epoch to look up; in the answer the largest epoch not above it, or -1
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param leaderEpoch the largest leader epoch that is not above the requested one, or -1
      * @param endOffset the end of the epoch, exclusive, or -1
      */
     public record EpochEndOffset(

@@ -13,22 +13,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Append record batches to led partitions; acks 0/1/-1; acks 0 gets no response at all.
+ * Appends record batches to partitions that the broker leads. A request with {@code acks=0} gets no
+ * response.
  *
- * <p>Key 0, versions 0 to 13, flexible since 9. Sent by clients.
+ * <p>API key 0, versions 0 to 13, flexible since version 9. Sent by clients.
  */
 public final class Produce {
 
   private Produce() {}
 
   /**
-   * What is asked.
+   * The Produce request.
    *
-   * @param transactionalId the id that the producer's transactions go by
-   * @param acks how many replicas must have the records: 0 none and no answer, 1 the leader, -1 all
-   *     in sync
+   * @param acks the required acknowledgements: 0 for none (no response), 1 for the leader, -1 for
+   *     the full ISR
    * @param timeoutMs how long to wait for the replicas, in milliseconds
-   * @param topicData the topics, each with its partitions
    */
   @Api(ApiKey.PRODUCE)
   public record Request(
@@ -38,11 +37,9 @@ public final class Produce {
       List<TopicProduceData> topicData) {
 
     /**
-     * A topic.
+     * The per-topic data of the Produce request.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionData the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicProduceData(
         @Until(13) @Ignorable String name,
@@ -50,21 +47,20 @@ public final class Produce {
         List<PartitionProduceData> partitionData) {}
 
     /**
-     * A partition.
+     * The per-partition data of the Produce request.
      *
-     * @param index the partition's number within the topic
-     * @param records the record batches, as bytes that are not copied
+     * @param records the record batches, which are referenced and not copied
      */
     public record PartitionProduceData(int index, @Nullable RecordsPayload records) {}
   }
 
   /**
-   * What is answered.
+   * The Produce response.
    *
-   * @param responses the topics with what became of the batches
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param nodeEndpoints where the brokers named as current leaders are reached
+   * @param responses the produce results, by topic
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param nodeEndpoints the endpoints of the brokers listed in {@code currentLeader}
    */
   @Api(ApiKey.PRODUCE)
   public record Response(
@@ -73,11 +69,10 @@ public final class Produce {
       @Since(10) @Tag(0) List<NodeEndpoint> nodeEndpoints) {
 
     /**
-     * A topic.
+     * The per-topic data of the Produce response.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionResponses one outcome per partition
+     * @param topicId the topic id, or zero if there is none
+     * @param partitionResponses one result per partition
      */
     public record TopicProduceResponse(
         @Until(13) @Ignorable String name,
@@ -85,9 +80,8 @@ public final class Produce {
         List<PartitionProduceResponse> partitionResponses) {}
 
     /**
-     * A broker and where it is reached.
+     * A broker's id and endpoint.
      *
-     * @param nodeId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null
@@ -96,16 +90,15 @@ public final class Produce {
         int nodeId, String host, int port, @Default("null") @Nullable String rack) {}
 
     /**
-     * A partition.
+     * The per-partition data of the Produce response.
      *
-     * @param index the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param baseOffset the offset that the first record got, or -1
-     * @param logAppendTimeMs the time that the broker stamped, in milliseconds since 1970, or -1
-     * @param logStartOffset the first offset of the log, or -1 when unknown
-     * @param recordErrors the records that were refused
-     * @param errorMessage why the batch was refused, in words, or null
-     * @param currentLeader who leads now, when the client asked the wrong broker
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param baseOffset the offset assigned to the first record, or -1
+     * @param logAppendTimeMs the log append time in epoch milliseconds, or -1
+     * @param logStartOffset the log start offset, or -1 if unknown
+     * @param recordErrors the records that caused the batch to be rejected
+     * @param errorMessage the reason that the batch was rejected, or null
+     * @param currentLeader the current leader, if the request was sent to the wrong broker
      */
     public record PartitionProduceResponse(
         int index,
@@ -118,19 +111,19 @@ public final class Produce {
         @Since(10) @Tag(0) LeaderIdAndEpoch currentLeader) {}
 
     /**
-     * A record that was refused.
+     * A record that caused its batch to be rejected.
      *
-     * @param batchIndex the record's place in the batch, from 0
-     * @param batchIndexErrorMessage what is wrong with the record, or null
+     * @param batchIndex the record's zero-based index in the batch
+     * @param batchIndexErrorMessage the reason that the record is invalid, or null
      */
     public record BatchIndexAndErrorMessage(
         int batchIndex, @Default("null") @Nullable String batchIndexErrorMessage) {}
 
     /**
-     * The leader of a partition.
+     * The id and epoch of a partition's leader.
      *
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record LeaderIdAndEpoch(@Default("-1") int leaderId, @Default("-1") int leaderEpoch) {}
   }

@@ -6,21 +6,21 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Api;
 
 /**
- * Client telemetry: push (OTLP).
+ * Pushes client metrics in OTLP format.
  *
- * <p>Key 72, version 0, flexible since 0. Sent by clients.
+ * <p>API key 72, version 0, flexible since version 0. Sent by clients.
  */
 public final class PushTelemetry {
 
   private PushTelemetry() {}
 
   /**
-   * What is asked.
+   * The PushTelemetry request.
    *
-   * @param clientInstanceId the id of one running client for telemetry; zero before it has one
-   * @param subscriptionId which version of the telemetry subscription the client has
+   * @param clientInstanceId the client instance id, or zero if none has been assigned yet
+   * @param subscriptionId the id of the client's current telemetry subscription
    * @param terminating whether this is the client's last push
-   * @param compressionType how the metrics are compressed, as a code
+   * @param compressionType the compression type of the metrics
    * @param metrics the metrics in OTLP
    */
   @Api(ApiKey.PUSH_TELEMETRY)
@@ -32,11 +32,11 @@ public final class PushTelemetry {
       Bytes metrics) {}
 
   /**
-   * What is answered.
+   * The PushTelemetry response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.PUSH_TELEMETRY)
   public record Response(int throttleTimeMs, short errorCode) {}

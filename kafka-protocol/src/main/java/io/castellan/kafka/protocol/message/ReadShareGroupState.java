@@ -8,65 +8,56 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share state: read.
+ * Reads share-partition state from the share coordinator.
  *
- * <p>Key 84, version 0, flexible since 0. Sent by brokers.
+ * <p>API key 84, version 0, flexible since version 0. Sent by brokers.
  */
 public final class ReadShareGroupState {
 
   private ReadShareGroupState() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The ReadShareGroupState request. */
   @Api(ApiKey.READ_SHARE_GROUP_STATE)
   public record Request(String groupId, List<ReadStateData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the ReadShareGroupState request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record ReadStateData(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ReadShareGroupState request.
      *
-     * @param partition the partition's number within the topic
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record PartitionData(int partition, int leaderEpoch) {}
   }
 
   /**
-   * What is answered.
+   * The ReadShareGroupState response.
    *
-   * @param results one outcome per thing asked for
+   * @param results one result per requested item
    */
   @Api(ApiKey.READ_SHARE_GROUP_STATE)
   public record Response(List<ReadStateResult> results) {
 
     /**
-     * A topic.
+     * The per-topic data of the ReadShareGroupState response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record ReadStateResult(Uuid topicId, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ReadShareGroupState response.
      *
-     * @param partition the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      * @param stateEpoch the epoch of the share-partition's state
-     * @param startOffset the first offset that is still to be delivered, or -1
-     * @param stateBatches ranges of offsets with the state of their delivery
+     * @param startOffset the share-partition start offset, or -1
+     * @param stateBatches the delivery state of each offset range
      */
     public record PartitionResult(
         int partition,
@@ -77,12 +68,12 @@ public final class ReadShareGroupState {
         List<StateBatch> stateBatches) {}
 
     /**
-     * A range of records and the state of their delivery.
+     * The delivery state of a range of offsets.
      *
      * @param firstOffset the first offset of the range, inclusive
      * @param lastOffset the last offset of the range, inclusive
      * @param deliveryState 0 available, 2 acknowledged, 4 archived
-     * @param deliveryCount how often the records have been delivered
+     * @param deliveryCount the number of times the records have been delivered
      */
     public record StateBatch(
         long firstOffset, long lastOffset, byte deliveryState, short deliveryCount) {}

@@ -10,66 +10,58 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share state: summary.
+ * Reads a summary of share-partition state from the share coordinator.
  *
- * <p>Key 87, versions 0 to 1, flexible since 0. Sent by brokers.
+ * <p>API key 87, versions 0 to 1, flexible since version 0. Sent by brokers.
  */
 public final class ReadShareGroupStateSummary {
 
   private ReadShareGroupStateSummary() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The ReadShareGroupStateSummary request. */
   @Api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY)
   public record Request(String groupId, List<ReadStateSummaryData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the ReadShareGroupStateSummary request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record ReadStateSummaryData(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ReadShareGroupStateSummary request.
      *
-     * @param partition the partition's number within the topic
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record PartitionData(int partition, int leaderEpoch) {}
   }
 
   /**
-   * What is answered.
+   * The ReadShareGroupStateSummary response.
    *
-   * @param results one outcome per thing asked for
+   * @param results one result per requested item
    */
   @Api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY)
   public record Response(List<ReadStateSummaryResult> results) {
 
     /**
-     * A topic.
+     * The per-topic data of the ReadShareGroupStateSummary response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record ReadStateSummaryResult(Uuid topicId, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ReadShareGroupStateSummary response.
      *
-     * @param partition the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      * @param stateEpoch the epoch of the share-partition's state
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param startOffset the first offset that is still to be delivered, or -1
-     * @param deliveryCompleteCount how many records beyond the start offset are done with, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param startOffset the share-partition start offset, or -1
+     * @param deliveryCompleteCount the number of records past the start offset whose delivery is
+     *     complete, or -1
      */
     public record PartitionResult(
         int partition,

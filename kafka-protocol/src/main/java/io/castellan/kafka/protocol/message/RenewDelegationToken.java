@@ -5,30 +5,30 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.schema.Api;
 
 /**
- * Renew.
+ * Renews a delegation token.
  *
- * <p>Key 39, versions 0 to 2, flexible since 2. Sent by administrative clients.
+ * <p>API key 39, versions 0 to 2, flexible since version 2. Sent by admin clients.
  */
 public final class RenewDelegationToken {
 
   private RenewDelegationToken() {}
 
   /**
-   * What is asked.
+   * The RenewDelegationToken request.
    *
-   * @param hmac the secret of the delegation token
-   * @param renewPeriodMs how long the token shall live on, in milliseconds; -1 for the default
+   * @param hmac the delegation token's HMAC, which is its secret
+   * @param renewPeriodMs the renewal period, or -1 for the default
    */
   @Api(ApiKey.RENEW_DELEGATION_TOKEN)
   public record Request(Bytes hmac, long renewPeriodMs) {}
 
   /**
-   * What is answered.
+   * The RenewDelegationToken response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param expiryTimestampMs when the token expires, in milliseconds since 1970
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param expiryTimestampMs when the token expires, in epoch milliseconds
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.RENEW_DELEGATION_TOKEN)
   public record Response(short errorCode, long expiryTimestampMs, int throttleTimeMs) {}

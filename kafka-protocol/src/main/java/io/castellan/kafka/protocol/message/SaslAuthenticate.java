@@ -8,29 +8,30 @@ import io.castellan.kafka.protocol.schema.Since;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SASL tokens inside Kafka frames; session lifetime v1+.
+ * Carries SASL tokens inside Kafka requests and responses. Version 1 adds the session lifetime.
  *
- * <p>Key 36, versions 0 to 2, flexible since 2. Sent by clients.
+ * <p>API key 36, versions 0 to 2, flexible since version 2. Sent by clients.
  */
 public final class SaslAuthenticate {
 
   private SaslAuthenticate() {}
 
   /**
-   * What is asked.
+   * The SaslAuthenticate request.
    *
-   * @param authBytes the bytes of the SASL mechanism
+   * @param authBytes the SASL token, as defined by the mechanism
    */
   @Api(ApiKey.SASL_AUTHENTICATE)
   public record Request(Bytes authBytes) {}
 
   /**
-   * What is answered.
+   * The SaslAuthenticate response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param authBytes the bytes of the SASL mechanism
-   * @param sessionLifetimeMs how long the authentication holds, in milliseconds; 0 for ever
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param authBytes the SASL token, as defined by the mechanism
+   * @param sessionLifetimeMs the time until the client must re-authenticate, or 0 if it never has
+   *     to
    */
   @Api(ApiKey.SASL_AUTHENTICATE)
   public record Response(

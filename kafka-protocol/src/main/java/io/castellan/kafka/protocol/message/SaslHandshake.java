@@ -5,26 +5,27 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * Choose the SASL mechanism; v0: raw tokens follow, v1: SaslAuthenticate follows.
+ * Selects the SASL mechanism. Raw SASL tokens follow version 0; SaslAuthenticate requests follow
+ * version 1.
  *
- * <p>Key 17, versions 0 to 1, never flexible. Sent by clients.
+ * <p>API key 17, versions 0 to 1, never flexible. Sent by clients.
  */
 public final class SaslHandshake {
 
   private SaslHandshake() {}
 
   /**
-   * What is asked.
+   * The SaslHandshake request.
    *
-   * @param mechanism the SASL mechanism that the client would use
+   * @param mechanism the SASL mechanism that the client requests
    */
   @Api(ApiKey.SASL_HANDSHAKE)
   public record Request(String mechanism) {}
 
   /**
-   * What is answered.
+   * The SaslHandshake response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    * @param mechanisms the SASL mechanisms of the listener
    */
   @Api(ApiKey.SASL_HANDSHAKE)

@@ -10,22 +10,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acknowledge records.
+ * Acknowledges records that a share consumer has acquired.
  *
- * <p>Key 79, versions 1 to 2, flexible since 0. Sent by clients.
+ * <p>API key 79, versions 1 to 2, flexible since version 0. Sent by clients.
  */
 public final class ShareAcknowledge {
 
   private ShareAcknowledge() {}
 
   /**
-   * What is asked.
+   * The ShareAcknowledge request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
+   * @param memberId the member id, or empty if none has been assigned yet
    * @param shareSessionEpoch the epoch of the share session: 0 opens it, -1 closes it
-   * @param isRenewAck whether acknowledgements only prolong the locks
-   * @param topics the topics, each with its partitions
+   * @param isRenewAck whether the acknowledgements renew acquisition locks
    */
   @Api(ApiKey.SHARE_ACKNOWLEDGE)
   public record Request(
@@ -36,24 +34,22 @@ public final class ShareAcknowledge {
       List<AcknowledgeTopic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the ShareAcknowledge request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record AcknowledgeTopic(Uuid topicId, List<AcknowledgePartition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ShareAcknowledge request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param acknowledgementBatches ranges of offsets with what became of the records
+     * @param acknowledgementBatches the acknowledgements, by offset range
      */
     public record AcknowledgePartition(
         int partitionIndex, List<AcknowledgementBatch> acknowledgementBatches) {}
 
     /**
-     * A range of records and what became of them.
+     * The acknowledgements for a range of offsets.
      *
      * @param firstOffset the first offset of the range, inclusive
      * @param lastOffset the last offset of the range, inclusive
@@ -65,15 +61,15 @@ public final class ShareAcknowledge {
   }
 
   /**
-   * What is answered.
+   * The ShareAcknowledge response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    * @param acquisitionLockTimeoutMs how long acquired records stay locked, in milliseconds
-   * @param responses one outcome per thing asked for
-   * @param nodeEndpoints where the brokers named as current leaders are reached
+   * @param responses one result per requested item
+   * @param nodeEndpoints the endpoints of the brokers listed in {@code currentLeader}
    */
   @Api(ApiKey.SHARE_ACKNOWLEDGE)
   public record Response(
@@ -85,17 +81,15 @@ public final class ShareAcknowledge {
       List<NodeEndpoint> nodeEndpoints) {
 
     /**
-     * A topic.
+     * The per-topic data of the ShareAcknowledge response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicResponse(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A broker and where it is reached.
+     * A broker's id and endpoint.
      *
-     * @param nodeId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null
@@ -104,12 +98,11 @@ public final class ShareAcknowledge {
         int nodeId, String host, int port, @Default("null") @Nullable String rack) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ShareAcknowledge response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param currentLeader who leads now, when the client asked the wrong broker
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param currentLeader the current leader, if the request was sent to the wrong broker
      */
     public record PartitionData(
         int partitionIndex,
@@ -118,10 +111,10 @@ public final class ShareAcknowledge {
         LeaderIdAndEpoch currentLeader) {}
 
     /**
-     * The leader of a partition.
+     * The id and epoch of a partition's leader.
      *
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record LeaderIdAndEpoch(int leaderId, int leaderEpoch) {}
   }

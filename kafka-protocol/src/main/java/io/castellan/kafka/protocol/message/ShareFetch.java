@@ -11,29 +11,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquire and fetch records, piggybacked acks.
+ * Acquires and fetches records for a share consumer, optionally with piggybacked acknowledgements.
  *
- * <p>Key 78, versions 1 to 2, flexible since 0. Sent by clients.
+ * <p>API key 78, versions 1 to 2, flexible since version 0. Sent by clients.
  */
 public final class ShareFetch {
 
   private ShareFetch() {}
 
   /**
-   * What is asked.
+   * The ShareFetch request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
+   * @param memberId the member id, or empty if none has been assigned yet
    * @param shareSessionEpoch the epoch of the share session: 0 opens it, -1 closes it
-   * @param maxWaitMs how long to wait for enough records, in milliseconds
-   * @param minBytes how many bytes of records to wait for
-   * @param maxBytes how many bytes of records to send at most; the first batch may be larger
-   * @param maxRecords how many records to acquire at most
-   * @param batchSize how many records a batch of acquired ones may have
-   * @param shareAcquireMode 0 may pass the limit to keep batches whole, 1 may not
-   * @param isRenewAck whether acknowledgements only prolong the locks
-   * @param topics the topics, each with its partitions
-   * @param forgottenTopicsData partitions that leave the session
+   * @param maxWaitMs the maximum time to wait for {@code minBytes} of records
+   * @param minBytes the minimum number of record bytes to return
+   * @param maxBytes the maximum number of record bytes to return; the first batch may exceed it
+   * @param maxRecords the maximum number of records to acquire
+   * @param batchSize the number of records per batch of acquired records
+   * @param shareAcquireMode 0 may exceed {@code maxRecords} to keep batches whole, 1 enforces the
+   *     limit strictly
+   * @param isRenewAck whether the acknowledgements renew acquisition locks
+   * @param forgottenTopicsData the partitions to remove from the session
    */
   @Api(ApiKey.SHARE_FETCH)
   public record Request(
@@ -51,32 +50,30 @@ public final class ShareFetch {
       List<ForgottenTopic> forgottenTopicsData) {
 
     /**
-     * A topic.
+     * The per-topic data of the ShareFetch request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record FetchTopic(Uuid topicId, List<FetchPartition> partitions) {}
 
     /**
-     * A topic of which partitions leave the session.
+     * The partitions of one topic to remove from the session.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record ForgottenTopic(Uuid topicId, List<Integer> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ShareFetch request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param acknowledgementBatches ranges of offsets with what became of the records
+     * @param acknowledgementBatches the acknowledgements, by offset range
      */
     public record FetchPartition(
         int partitionIndex, List<AcknowledgementBatch> acknowledgementBatches) {}
 
     /**
-     * A range of records and what became of them.
+     * The acknowledgements for a range of offsets.
      *
      * @param firstOffset the first offset of the range, inclusive
      * @param lastOffset the last offset of the range, inclusive
@@ -88,15 +85,15 @@ public final class ShareFetch {
   }
 
   /**
-   * What is answered.
+   * The ShareFetch response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    * @param acquisitionLockTimeoutMs how long acquired records stay locked, in milliseconds
-   * @param responses one outcome per thing asked for
-   * @param nodeEndpoints where the brokers named as current leaders are reached
+   * @param responses one result per requested item
+   * @param nodeEndpoints the endpoints of the brokers listed in {@code currentLeader}
    */
   @Api(ApiKey.SHARE_FETCH)
   public record Response(
@@ -108,17 +105,15 @@ public final class ShareFetch {
       List<NodeEndpoint> nodeEndpoints) {
 
     /**
-     * A topic.
+     * The per-topic data of the ShareFetch response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record ShareFetchableTopicResponse(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A broker and where it is reached.
+     * A broker's id and endpoint.
      *
-     * @param nodeId the broker's id
      * @param host the host that clients connect to
      * @param port the port that clients connect to
      * @param rack the broker's rack, or null
@@ -127,16 +122,15 @@ public final class ShareFetch {
         int nodeId, String host, int port, @Default("null") @Nullable String rack) {}
 
     /**
-     * A partition.
+     * The per-partition data of the ShareFetch response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param acknowledgeErrorCode what went wrong with the acknowledgements, or 0
-     * @param acknowledgeErrorMessage the error of the acknowledgements in words, or null
-     * @param currentLeader who leads now, when the client asked the wrong broker
-     * @param records the record batches, as bytes that are not copied
-     * @param acquiredRecords the ranges that the member now holds
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param acknowledgeErrorCode the error code of the acknowledgements, or 0 on success
+     * @param acknowledgeErrorMessage the error message of the acknowledgements, or null
+     * @param currentLeader the current leader, if the request was sent to the wrong broker
+     * @param records the record batches, which are referenced and not copied
+     * @param acquiredRecords the offset ranges that the member has acquired
      */
     public record PartitionData(
         int partitionIndex,
@@ -149,19 +143,19 @@ public final class ShareFetch {
         List<AcquiredRecords> acquiredRecords) {}
 
     /**
-     * The leader of a partition.
+     * The id and epoch of a partition's leader.
      *
-     * @param leaderId the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
+     * @param leaderId the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
      */
     public record LeaderIdAndEpoch(int leaderId, int leaderEpoch) {}
 
     /**
-     * A range of records that the member now holds.
+     * A range of offsets that the member has acquired.
      *
      * @param firstOffset the first offset of the range, inclusive
      * @param lastOffset the last offset of the range, inclusive
-     * @param deliveryCount how often the records have been delivered
+     * @param deliveryCount the number of times the records have been delivered
      */
     public record AcquiredRecords(long firstOffset, long lastOffset, short deliveryCount) {}
   }

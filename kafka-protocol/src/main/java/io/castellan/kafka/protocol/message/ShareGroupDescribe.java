@@ -8,47 +8,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describe share groups.
+ * Describes share groups.
  *
- * <p>Key 77, version 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 77, version 1, flexible since version 0. Sent by admin clients.
  */
 public final class ShareGroupDescribe {
 
   private ShareGroupDescribe() {}
 
   /**
-   * What is asked.
+   * The ShareGroupDescribe request.
    *
    * @param groupIds the ids of the groups
-   * @param includeAuthorizedOperations whether the answer tells which operations the client may
-   *     perform
+   * @param includeAuthorizedOperations whether to include the client's authorized operations in the
+   *     response
    */
   @Api(ApiKey.SHARE_GROUP_DESCRIBE)
   public record Request(List<String> groupIds, boolean includeAuthorizedOperations) {}
 
   /**
-   * What is answered.
+   * The ShareGroupDescribe response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.SHARE_GROUP_DESCRIBE)
   public record Response(int throttleTimeMs, List<DescribedGroup> groups) {
 
     /**
-     * A group.
+     * The per-group data of the ShareGroupDescribe response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param groupId the group's id
-     * @param groupState the state of the group, by name
-     * @param groupEpoch the epoch that rises with each change of members, subscriptions or topics
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param groupState the name of the group's state
+     * @param groupEpoch the group epoch, bumped whenever members, subscriptions or topics change
      * @param assignmentEpoch the group epoch that the target assignment was computed for
-     * @param assignorName the assignor that computed the target
-     * @param members the members of the group
-     * @param authorizedOperations a bit for each operation that the client may perform; the lowest
-     *     int when not asked for
+     * @param assignorName the assignor that computed the target assignment
+     * @param authorizedOperations a bit field of the client's authorized operations, or {@code
+     *     Integer.MIN_VALUE} if not requested
      */
     public record DescribedGroup(
         short errorCode,
@@ -62,15 +59,14 @@ public final class ShareGroupDescribe {
         @Default("-2147483648") int authorizedOperations) {}
 
     /**
-     * A member of a group.
+     * A group member in the ShareGroupDescribe response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
+     * @param memberId the member id, or empty if none has been assigned yet
      * @param rackId the member's rack, or null
-     * @param memberEpoch the epoch of the assignment that the member has reached
-     * @param clientId the name that the client gives itself
+     * @param memberEpoch the member's current epoch
      * @param clientHost the address that the member connects from
-     * @param subscribedTopicNames the names that the member subscribes to; null when unchanged
-     * @param assignment what the member is to consume
+     * @param subscribedTopicNames the subscribed topic names
+     * @param assignment the member's current assignment
      */
     public record Member(
         String memberId,
@@ -81,19 +77,14 @@ public final class ShareGroupDescribe {
         List<String> subscribedTopicNames,
         Assignment assignment) {}
 
-    /**
-     * An assignment.
-     *
-     * @param topicPartitions topics with the numbers of their partitions
-     */
+    /** The partitions assigned to a group member. */
     public record Assignment(List<TopicPartitions> topicPartitions) {}
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param topicName the topic's name
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(Uuid topicId, String topicName, List<Integer> partitions) {}
   }

@@ -8,22 +8,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share group heartbeat.
+ * Joins or leaves a share group, keeps the membership alive and returns the member's assignment.
  *
- * <p>Key 76, version 1, flexible since 0. Sent by clients.
+ * <p>API key 76, version 1, flexible since version 0. Sent by clients.
  */
 public final class ShareGroupHeartbeat {
 
   private ShareGroupHeartbeat() {}
 
   /**
-   * What is asked.
+   * The ShareGroupHeartbeat request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch 0 joins, -1 leaves, else the epoch that the member has reached
-   * @param rackId the client's rack, for reading from a replica near it
-   * @param subscribedTopicNames the names that the member subscribes to; null when unchanged
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch, or 0 to join, -1 to leave
+   * @param rackId the client's rack
+   * @param subscribedTopicNames the subscribed topic names, or null if unchanged
    */
   @Api(ApiKey.SHARE_GROUP_HEARTBEAT)
   public record Request(
@@ -34,16 +33,16 @@ public final class ShareGroupHeartbeat {
       @Default("null") @Nullable List<String> subscribedTopicNames) {}
 
   /**
-   * What is answered.
+   * The ShareGroupHeartbeat response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch the epoch of the assignment that the member has reached
-   * @param heartbeatIntervalMs how often to send heartbeats, in milliseconds
-   * @param assignment what the member is to consume; null when unchanged
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch
+   * @param heartbeatIntervalMs the interval between heartbeats
+   * @param assignment the member's assignment, or null if unchanged
    */
   @Api(ApiKey.SHARE_GROUP_HEARTBEAT)
   public record Response(
@@ -55,18 +54,14 @@ public final class ShareGroupHeartbeat {
       int heartbeatIntervalMs,
       @Default("null") @Nullable Assignment assignment) {
 
-    /**
-     * An assignment.
-     *
-     * @param topicPartitions topics with the numbers of their partitions
-     */
+    /** The partitions assigned to a group member. */
     public record Assignment(List<TopicPartitions> topicPartitions) {}
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the numbers of the partitions
+     * @param topicId the topic id, or zero if there is none
+     * @param partitions the partition indexes
      */
     public record TopicPartitions(Uuid topicId, List<Integer> partitions) {}
   }

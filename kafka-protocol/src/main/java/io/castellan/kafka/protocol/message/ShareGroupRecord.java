@@ -8,21 +8,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A share group, as {@code __consumer_offsets} keeps it (KIP-932): several kinds of records. The
- * int16 kind stands before the key and the int16 version before the value; neither is part of them.
+ * The {@code __consumer_offsets} records that store a share group (KIP-932). The int16 record type
+ * that precedes the key and the int16 version that precedes the value are not part of these
+ * schemas.
  */
 public final class ShareGroupRecord {
   private ShareGroupRecord() {}
 
-  /** The key of what a group has once: kinds 11, 12 and 15. */
+  /** The key of the per-group records: types 11, 12 and 15. */
   @Versions(first = 11, last = 15)
   public record GroupKey(String groupId) {}
 
-  /** The key of what each member has: kinds 10, 13 and 14. */
+  /** The key of the per-member records: types 10, 13 and 14. */
   @Versions(first = 10, last = 14)
   public record MemberKey(String groupId, String memberId) {}
 
-  /** Who a member is and what it wants to read; kind 10. */
+  /**
+   * A share group member's metadata and subscription: record type 10, Apache Kafka's
+   * ShareGroupMemberMetadataValue.
+   */
   @Versions(last = 0, flexibleSince = 0)
   public record Member(
       @Nullable String rackId,
@@ -31,31 +35,38 @@ public final class ShareGroupRecord {
       List<String> subscribedTopicNames) {}
 
   /**
-   * The group's epoch; kind 11.
+   * A share group's epoch: record type 11, Apache Kafka's ShareGroupMetadataValue.
    *
-   * @param metadataHash of all topics that are subscribed to
+   * @param metadataHash a hash of the subscribed topics' metadata
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Epoch(int epoch, long metadataHash) {}
 
   /**
-   * For which epoch of the group partitions were assigned; kind 12.
+   * The group epoch for which the target assignment was computed: record type 12, Apache Kafka's
+   * ShareGroupTargetAssignmentMetadataValue.
    *
-   * @param assignmentTimestamp when, in milliseconds
+   * @param assignmentTimestamp the time at which the assignment was computed, in milliseconds
    */
   @Versions(last = 0, flexibleSince = 0)
   public record TargetEpoch(int assignmentEpoch, @Tag(0) @Ignorable long assignmentTimestamp) {}
 
-  /** What a member shall have; kind 13. */
+  /**
+   * A member's target assignment: record type 13, Apache Kafka's
+   * ShareGroupTargetAssignmentMemberValue.
+   */
   @Versions(last = 0, flexibleSince = 0)
   public record Target(List<TopicPartitions> topicPartitions) {}
 
   /**
-   * What a member has; kind 14.
+   * A member's current assignment: record type 14, Apache Kafka's
+   * ShareGroupCurrentMemberAssignmentValue.
    *
-   * @param memberEpoch the one that it is expected to bring
-   * @param previousMemberEpoch which it may bring instead, if the last answer was lost
-   * @param state always 0: there is nothing that a member has to give up first
+   * @param memberEpoch the epoch expected in the member's next heartbeat
+   * @param previousMemberEpoch the previous epoch, also accepted in case the last heartbeat
+   *     response was lost
+   * @param state always 0 (stable), because share group members never have to revoke partitions
+   *     first
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Current(
@@ -64,15 +75,16 @@ public final class ShareGroupRecord {
       byte state,
       List<TopicPartitions> assignedPartitions) {}
 
-  /** A topic and some of its partitions. */
+  /** A topic id and a list of the topic's partitions. */
   public record TopicPartitions(Uuid topicId, List<Integer> partitions) {}
 
   /**
-   * With which partitions the group has begun; kind 15.
+   * Tracks which partitions have share-partition state for the group: record type 15, Apache
+   * Kafka's ShareGroupStatePartitionMetadataValue.
    *
-   * @param initializingTopics whose state is about to be written
-   * @param initializedTopics whose state is there
-   * @param deletingTopics whose state is about to be deleted
+   * @param initializingTopics the partitions whose state is being initialized
+   * @param initializedTopics the partitions whose state has been initialized
+   * @param deletingTopics the topics whose state is being deleted
    */
   @Versions(last = 0, flexibleSince = 0)
   public record States(
@@ -80,9 +92,9 @@ public final class ShareGroupRecord {
       List<NamedPartitions> initializedTopics,
       List<NamedTopic> deletingTopics) {}
 
-  /** A topic, its name, and some of its partitions. */
+  /** A topic's id and name, and a list of its partitions. */
   public record NamedPartitions(Uuid topicId, String topicName, List<Integer> partitions) {}
 
-  /** A topic and its name. */
+  /** A topic's id and name. */
   public record NamedTopic(Uuid topicId, String topicName) {}
 }

@@ -7,27 +7,28 @@ import io.castellan.kafka.protocol.schema.Versions;
 import java.util.List;
 
 /**
- * How far a share group is with a partition, as {@code __share_group_state} keeps it (KIP-932): a
- * snapshot, and updates that change it. The int16 kind of record stands before the key and the
- * int16 version before the value; neither is part of them.
+ * The {@code __share_group_state} records that store a share-partition's delivery state (KIP-932):
+ * a snapshot followed by incremental updates. The int16 record type that precedes the key and the
+ * int16 version that precedes the value are not part of these schemas.
  */
 public final class ShareStateRecord {
   private ShareStateRecord() {}
 
-  /** The key of both kinds of record. */
+  /** The key of both snapshot and update records. */
   @Versions(last = 0)
   public record Key(String groupId, Uuid topicId, int partition) {}
 
   /**
-   * All there is to say.
+   * The complete state of a share-partition.
    *
-   * @param snapshotEpoch how many snapshots came before it
-   * @param stateEpoch rises when an admin sets the offsets anew
-   * @param leaderEpoch of the last leader that asked for the state
-   * @param startOffset the first offset that is still to be delivered; -1 before there is any
-   * @param deliveryCompleteCount how many records beyond the start offset are done with; -1 unknown
-   * @param createTimestamp when the state was first written, milliseconds
-   * @param writeTimestamp when this was written, milliseconds
+   * @param snapshotEpoch the number of earlier snapshots
+   * @param stateEpoch the state epoch, bumped when an administrator resets the offsets
+   * @param leaderEpoch the epoch of the last partition leader that read the state
+   * @param startOffset the share-partition start offset, or -1 if not yet initialized
+   * @param deliveryCompleteCount the number of records past the start offset whose delivery is
+   *     complete, or -1 if unknown
+   * @param createTimestamp the time at which the state was first written, in milliseconds
+   * @param writeTimestamp the time at which this record was written, in milliseconds
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Snapshot(
@@ -41,12 +42,13 @@ public final class ShareStateRecord {
       List<StateBatch> stateBatches) {}
 
   /**
-   * What has changed since the last record.
+   * The changes to a share-partition's state since the previous record.
    *
-   * @param snapshotEpoch of the snapshot before it
-   * @param leaderEpoch of the last leader that asked for the state
-   * @param startOffset the first offset that is still to be delivered
-   * @param deliveryCompleteCount how many records beyond the start offset are done with; -1 unknown
+   * @param snapshotEpoch the epoch of the snapshot that this update applies to
+   * @param leaderEpoch the epoch of the last partition leader that read the state
+   * @param startOffset the share-partition start offset
+   * @param deliveryCompleteCount the number of records past the start offset whose delivery is
+   *     complete, or -1 if unknown
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Update(
@@ -57,12 +59,12 @@ public final class ShareStateRecord {
       List<StateBatch> stateBatches) {}
 
   /**
-   * A range of records and the state of their delivery.
+   * The delivery state of a range of offsets.
    *
-   * @param firstOffset inclusive
-   * @param lastOffset inclusive
+   * @param firstOffset the first offset of the range, inclusive
+   * @param lastOffset the last offset of the range, inclusive
    * @param deliveryState 0 available, 2 acknowledged, 4 archived
-   * @param deliveryCount how often they have been delivered
+   * @param deliveryCount the number of times the records have been delivered
    */
   public record StateBatch(
       long firstOffset, long lastOffset, byte deliveryState, short deliveryCount) {}

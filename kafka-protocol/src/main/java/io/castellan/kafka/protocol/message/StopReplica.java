@@ -9,25 +9,23 @@ import io.castellan.kafka.protocol.schema.Until;
 import java.util.List;
 
 /**
- * Stop (and delete) replicas.
+ * Stops replicas and optionally deletes them.
  *
- * <p>Key 5, versions 0 to 4, flexible since 2. Sent by the controller, to brokers.
+ * <p>API key 5, versions 0 to 4, flexible since version 2. Sent by the controller to brokers.
  */
 public final class StopReplica {
 
   private StopReplica() {}
 
   /**
-   * What is asked.
+   * The StopReplica request.
    *
    * @param controllerId the id of the controller, or -1
-   * @param isKRaftController whether the controller is one of KRaft
-   * @param controllerEpoch the epoch of the controller, which fences its predecessors
-   * @param brokerEpoch the zxid that the broker registered with, or -1
+   * @param isKRaftController whether the sender is a KRaft controller
+   * @param controllerEpoch the controller epoch, which fences earlier controllers
+   * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
    * @param deletePartitions whether the replicas are to be deleted
-   * @param ungroupedPartitions the partitions, not yet grouped by topic
-   * @param topics the topics, each with its partitions
-   * @param topicStates the topics, each with its partitions
+   * @param ungroupedPartitions the partitions as a flat list, used by older versions
    */
   @Api(ApiKey.STOP_REPLICA)
   public record Request(
@@ -40,35 +38,23 @@ public final class StopReplica {
       @Since(1) @Until(3) List<TopicV1> topics,
       @Since(3) List<TopicState> topicStates) {
 
-    /**
-     * A partition.
-     *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     */
+    /** The per-partition data of the StopReplica request. */
     public record PartitionV0(String topicName, int partitionIndex) {}
 
     /**
-     * A topic.
+     * The per-topic data of the StopReplica request.
      *
-     * @param name the topic's name
-     * @param partitionIndexes the numbers of the partitions
+     * @param partitionIndexes the partition indexes
      */
     public record TopicV1(String name, List<Integer> partitionIndexes) {}
 
-    /**
-     * A topic.
-     *
-     * @param topicName the topic's name
-     * @param partitionStates the partitions of the topic
-     */
+    /** The per-topic data of the StopReplica request. */
     public record TopicState(String topicName, List<PartitionState> partitionStates) {}
 
     /**
-     * A partition.
+     * The per-partition data of the StopReplica request.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param leaderEpoch the epoch of the leader; -2 when the topic is deleted
+     * @param leaderEpoch the leader epoch, or -2 if the topic is being deleted
      * @param deletePartition whether the replica is to be deleted
      */
     public record PartitionState(
@@ -76,20 +62,18 @@ public final class StopReplica {
   }
 
   /**
-   * What is answered.
+   * The StopReplica response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param partitionErrors one outcome per partition
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param partitionErrors one result per partition
    */
   @Api(ApiKey.STOP_REPLICA)
   public record Response(short errorCode, List<PartitionError> partitionErrors) {
 
     /**
-     * What became of a partition.
+     * The error code for one partition.
      *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record PartitionError(String topicName, int partitionIndex, short errorCode) {}
   }

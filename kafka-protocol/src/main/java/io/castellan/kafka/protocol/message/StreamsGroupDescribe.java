@@ -10,20 +10,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describe streams groups.
+ * Describes streams groups.
  *
- * <p>Key 89, versions 0 to 1, flexible since 0. Sent by administrative clients.
+ * <p>API key 89, versions 0 to 1, flexible since version 0. Sent by admin clients.
  */
 public final class StreamsGroupDescribe {
 
   private StreamsGroupDescribe() {}
 
   /**
-   * What is asked.
+   * The StreamsGroupDescribe request.
    *
    * @param groupIds the ids of the groups
-   * @param includeAuthorizedOperations whether the answer tells which operations the client may
-   *     perform
+   * @param includeAuthorizedOperations whether to include the client's authorized operations in the
+   *     response
    * @param includeTopologyDescription whether to describe the topologies
    */
   @Api(ApiKey.STREAMS_GROUP_DESCRIBE)
@@ -33,31 +33,29 @@ public final class StreamsGroupDescribe {
       @Since(1) boolean includeTopologyDescription) {}
 
   /**
-   * What is answered.
+   * The StreamsGroupDescribe response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param groups one entry per group
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.STREAMS_GROUP_DESCRIBE)
   public record Response(int throttleTimeMs, List<DescribedGroup> groups) {
 
     /**
-     * A group.
+     * The per-group data of the StreamsGroupDescribe response.
      *
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
-     * @param groupId the group's id
-     * @param groupState the state of the group, by name
-     * @param groupEpoch the epoch that rises with each change of members, subscriptions or topics
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
+     * @param groupState the name of the group's state
+     * @param groupEpoch the group epoch, bumped whenever members, subscriptions or topics change
      * @param assignmentEpoch the group epoch that the target assignment was computed for
-     * @param topology what the application runs, or null when unchanged
-     * @param members the members of the group
-     * @param authorizedOperations a bit for each operation that the client may perform; the lowest
-     *     int when not asked for
-     * @param topologyDescription the topology in words, or null
-     * @param topologyDescriptionStatus whether a description is there, as a code
-     * @param assignorName the assignor that computed the target
+     * @param topology the application's topology, or null
+     * @param authorizedOperations a bit field of the client's authorized operations, or {@code
+     *     Integer.MIN_VALUE} if not requested
+     * @param topologyDescription the description of the topology, or null
+     * @param topologyDescriptionStatus a status code that says whether a topology description is
+     *     available
+     * @param assignorName the assignor that computed the target assignment
      */
     public record DescribedGroup(
         short errorCode,
@@ -73,32 +71,25 @@ public final class StreamsGroupDescribe {
         @Since(1) byte topologyDescriptionStatus,
         @Since(1) @Ignorable @Default("null") @Nullable String assignorName) {}
 
-    /**
-     * What a streams application runs.
-     *
-     * @param epoch the epoch of the topology
-     * @param subtopologies the parts of the topology that are scheduled on their own
-     */
+    /** The topology of a Kafka Streams application. */
     public record Topology(int epoch, @Default("null") @Nullable List<Subtopology> subtopologies) {}
 
     /**
-     * A member of a group.
+     * A group member in the StreamsGroupDescribe response.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param memberEpoch the epoch of the assignment that the member has reached
-     * @param instanceId the id of a static member, or null
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param memberEpoch the member's current epoch
+     * @param instanceId the {@code group.instance.id} of a static member, or null
      * @param rackId the member's rack, or null
-     * @param clientId the name that the client gives itself
      * @param clientHost the address that the member connects from
-     * @param topologyEpoch the epoch of the topology
-     * @param processId the id of the process, shared by its threads
-     * @param userEndpoint where interactive queries reach the member, or null
-     * @param clientTags tags for spreading standbys over racks
-     * @param taskOffsets how far each task's state is; null when unchanged
-     * @param taskEndOffsets the end of each task's changelogs; null when unchanged
-     * @param assignment what the member is to consume
-     * @param targetAssignment what the member shall have in the end
-     * @param isClassic whether the member speaks the classic protocol
+     * @param processId the id shared by all stream threads of one process
+     * @param userEndpoint the member's endpoint for interactive queries, or null
+     * @param clientTags the tags used for rack-aware assignment of standby tasks
+     * @param taskOffsets the changelog offset of each task
+     * @param taskEndOffsets the changelog end offset of each task
+     * @param assignment the member's current assignment
+     * @param targetAssignment the member's target assignment
+     * @param isClassic whether the member uses the classic group protocol
      */
     public record Member(
         String memberId,
@@ -117,23 +108,17 @@ public final class StreamsGroupDescribe {
         Assignment targetAssignment,
         boolean isClassic) {}
 
-    /**
-     * A topology in words.
-     *
-     * @param subtopologies the parts of the topology that are scheduled on their own
-     * @param globalStores the stores that every instance holds whole
-     */
+    /** The description of a Kafka Streams topology: its processor nodes and stores. */
     public record TopologyDescription(
         List<TopologyDescriptionSubtopology> subtopologies,
         List<TopologyDescriptionGlobalStore> globalStores) {}
 
     /**
-     * A part of the topology that is scheduled on its own.
+     * A subtopology of a Kafka Streams topology.
      *
-     * @param subtopologyId which part of the topology
-     * @param sourceTopics the topics that it reads from
+     * @param sourceTopics the input topics
      * @param repartitionSinkTopics the repartition topics that it writes to
-     * @param stateChangelogTopics the topics that changes of state are logged to
+     * @param stateChangelogTopics the changelog topics of the state stores
      * @param repartitionSourceTopics the repartition topics that it reads from
      */
     public record Subtopology(
@@ -143,52 +128,35 @@ public final class StreamsGroupDescribe {
         List<TopicInfo> stateChangelogTopics,
         List<TopicInfo> repartitionSourceTopics) {}
 
-    /**
-     * An address.
-     *
-     * @param host the host
-     * @param port the port
-     */
+    /** A host and port. */
     public record Endpoint(String host, @Uint16 int port) {}
 
-    /**
-     * A name and its value.
-     *
-     * @param key the name
-     * @param value the value
-     */
+    /** A key-value pair. */
     public record KeyValue(String key, String value) {}
 
     /**
-     * How far a task's state is.
+     * The changelog offset of a stream task.
      *
-     * @param subtopologyId which part of the topology
      * @param partition the partition of the task
-     * @param offset the offset
      */
     public record TaskOffset(String subtopologyId, int partition, long offset) {}
 
     /**
-     * An assignment.
+     * The tasks assigned to a streams group member.
      *
-     * @param activeTasks the tasks that process records; null when unchanged
-     * @param standbyTasks the tasks that keep copies of state; null when unchanged
-     * @param warmupTasks the tasks that catch up before they move; null when unchanged
+     * @param activeTasks the active tasks
+     * @param standbyTasks the standby tasks
+     * @param warmupTasks the warm-up tasks
      */
     public record Assignment(
         List<TaskIds> activeTasks, List<TaskIds> standbyTasks, List<TaskIds> warmupTasks) {}
 
-    /**
-     * A part of the topology that is scheduled on its own.
-     *
-     * @param subtopologyId which part of the topology
-     * @param nodes the nodes of the graph
-     */
+    /** A subtopology of a Kafka Streams topology. */
     public record TopologyDescriptionSubtopology(
         String subtopologyId, List<TopologyDescriptionNode> nodes) {}
 
     /**
-     * A store that every instance holds whole.
+     * A global state store, which every application instance holds in full.
      *
      * @param source the node that reads the store's topic
      * @param processor the processor that fills the store
@@ -197,33 +165,29 @@ public final class StreamsGroupDescribe {
         TopologyDescriptionNode source, TopologyDescriptionNode processor) {}
 
     /**
-     * A topic that the application makes for itself.
+     * An internal topic (changelog or repartition) of a Kafka Streams application.
      *
-     * @param name the topic's name
-     * @param partitions the number of partitions, or 0 for as many as its sources have
+     * @param partitions the partition count, or 0 to derive it from the source topics
      * @param replicationFactor the number of replicas of each partition, or -1 for the default
-     * @param topicConfigs the configuration of the topic
      */
     public record TopicInfo(
         String name, int partitions, short replicationFactor, List<KeyValue> topicConfigs) {}
 
     /**
-     * Tasks of one subtopology.
+     * The tasks of one subtopology, identified by partition.
      *
-     * @param subtopologyId which part of the topology
-     * @param partitions the numbers of the tasks' partitions
+     * @param partitions the partition index of each task
      */
     public record TaskIds(String subtopologyId, List<Integer> partitions) {}
 
     /**
-     * A node of the graph.
+     * A source, processor or sink node of a topology.
      *
-     * @param name the node's name
      * @param nodeType 1 source, 2 processor, 3 sink
-     * @param sourceTopics the topics that it reads from
+     * @param sourceTopics the input topics
      * @param sinkTopic the topic that a sink writes to, or null
      * @param stores the stores that the node uses
-     * @param successors the nodes that come after
+     * @param successors the downstream nodes
      */
     public record TopologyDescriptionNode(
         String name,

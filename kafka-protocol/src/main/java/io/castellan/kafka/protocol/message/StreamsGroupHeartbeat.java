@@ -11,35 +11,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams group heartbeat.
+ * Joins or leaves a streams group, keeps the membership alive and reconciles the member's tasks.
  *
- * <p>Key 88, versions 0 to 1, flexible since 0. Sent by clients.
+ * <p>API key 88, versions 0 to 1, flexible since version 0. Sent by clients.
  */
 public final class StreamsGroupHeartbeat {
 
   private StreamsGroupHeartbeat() {}
 
   /**
-   * What is asked.
+   * The StreamsGroupHeartbeat request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch the epoch of the assignment that the member has reached
-   * @param endpointInformationEpoch which version of the endpoints the member has seen
-   * @param instanceId the id of a static member, or null
-   * @param rackId the client's rack, for reading from a replica near it
-   * @param rebalanceTimeoutMs how long members have to rejoin or to give up partitions, in
-   *     milliseconds
-   * @param topology what the application runs, or null when unchanged
-   * @param activeTasks the tasks that process records; null when unchanged
-   * @param standbyTasks the tasks that keep copies of state; null when unchanged
-   * @param warmupTasks the tasks that catch up before they move; null when unchanged
-   * @param processId the id of the process, shared by its threads
-   * @param userEndpoint where interactive queries reach the member, or null
-   * @param clientTags tags for spreading standbys over racks
-   * @param taskOffsets how far each task's state is; null when unchanged
-   * @param taskEndOffsets the end of each task's changelogs; null when unchanged
-   * @param shutdownApplication whether all members shall shut down
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch
+   * @param endpointInformationEpoch the epoch of the endpoint information that the member has seen
+   * @param instanceId the {@code group.instance.id} of a static member, or null
+   * @param rackId the client's rack
+   * @param rebalanceTimeoutMs the maximum time that the member may take to rejoin or revoke
+   *     partitions
+   * @param topology the application's topology, or null if unchanged
+   * @param activeTasks the active tasks, or null if unchanged
+   * @param standbyTasks the standby tasks, or null if unchanged
+   * @param warmupTasks the warm-up tasks, or null if unchanged
+   * @param processId the id shared by all stream threads of one process
+   * @param userEndpoint the member's endpoint for interactive queries, or null
+   * @param clientTags the tags used for rack-aware assignment of standby tasks
+   * @param taskOffsets the changelog offset of each task, or null if unchanged
+   * @param taskEndOffsets the changelog end offset of each task, or null if unchanged
+   * @param shutdownApplication whether to request that all members of the application shut down
    */
   @Api(ApiKey.STREAMS_GROUP_HEARTBEAT)
   public record Request(
@@ -61,54 +60,35 @@ public final class StreamsGroupHeartbeat {
       @Default("null") @Nullable List<TaskOffset> taskEndOffsets,
       boolean shutdownApplication) {
 
-    /**
-     * What a streams application runs.
-     *
-     * @param epoch the epoch of the topology
-     * @param subtopologies the parts of the topology that are scheduled on their own
-     */
+    /** The topology of a Kafka Streams application. */
     public record Topology(int epoch, List<Subtopology> subtopologies) {}
 
     /**
-     * Tasks of one subtopology.
+     * The tasks of one subtopology, identified by partition.
      *
-     * @param subtopologyId which part of the topology
-     * @param partitions the numbers of the tasks' partitions
+     * @param partitions the partition index of each task
      */
     public record TaskIds(String subtopologyId, List<Integer> partitions) {}
 
-    /**
-     * An address.
-     *
-     * @param host the host
-     * @param port the port
-     */
+    /** A host and port. */
     public record Endpoint(String host, @Uint16 int port) {}
 
-    /**
-     * A name and its value.
-     *
-     * @param key the name
-     * @param value the value
-     */
+    /** A key-value pair. */
     public record KeyValue(String key, String value) {}
 
     /**
-     * How far a task's state is.
+     * The changelog offset of a stream task.
      *
-     * @param subtopologyId which part of the topology
      * @param partition the partition of the task
-     * @param offset the offset
      */
     public record TaskOffset(String subtopologyId, int partition, long offset) {}
 
     /**
-     * A part of the topology that is scheduled on its own.
+     * A subtopology of a Kafka Streams topology.
      *
-     * @param subtopologyId which part of the topology
-     * @param sourceTopics the topics that it reads from
-     * @param sourceTopicRegex regular expressions over topics that it reads from
-     * @param stateChangelogTopics the topics that changes of state are logged to
+     * @param sourceTopics the input topics
+     * @param sourceTopicRegex regular expressions that match input topics
+     * @param stateChangelogTopics the changelog topics of the state stores
      * @param repartitionSinkTopics the repartition topics that it writes to
      * @param repartitionSourceTopics the repartition topics that it reads from
      * @param copartitionGroups the topics that must have equal partition counts
@@ -123,22 +103,17 @@ public final class StreamsGroupHeartbeat {
         List<CopartitionGroup> copartitionGroups) {}
 
     /**
-     * A topic that the application makes for itself.
+     * An internal topic (changelog or repartition) of a Kafka Streams application.
      *
-     * @param name the topic's name
-     * @param partitions the number of partitions, or 0 for as many as its sources have
+     * @param partitions the partition count, or 0 to derive it from the source topics
      * @param replicationFactor the number of replicas of each partition, or -1 for the default
-     * @param topicConfigs the configuration of the topic
      */
     public record TopicInfo(
         String name, int partitions, short replicationFactor, List<KeyValue> topicConfigs) {}
 
     /**
-     * Topics that must have equal partition counts, as positions in the lists around it.
-     *
-     * @param sourceTopics the topics that it reads from
-     * @param sourceTopicRegex regular expressions over topics that it reads from
-     * @param repartitionSourceTopics the repartition topics that it reads from
+     * A set of topics that must be co-partitioned (have equal partition counts). Each value is an
+     * index into the subtopology's list of the same name.
      */
     public record CopartitionGroup(
         List<Short> sourceTopics,
@@ -147,26 +122,28 @@ public final class StreamsGroupHeartbeat {
   }
 
   /**
-   * What is answered.
+   * The StreamsGroupHeartbeat response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param memberEpoch the epoch of the assignment that the member has reached
-   * @param heartbeatIntervalMs how often to send heartbeats, in milliseconds
-   * @param acceptableRecoveryLagLegacy how far behind a warm state may be, in offsets
-   * @param taskOffsetIntervalMs how often to report task offsets, in milliseconds
-   * @param acceptableRecoveryLag how far behind a warm state may be, in offsets
-   * @param status what the member should know, or null
-   * @param activeTasks the tasks that process records; null when unchanged
-   * @param standbyTasks the tasks that keep copies of state; null when unchanged
-   * @param warmupTasks the tasks that catch up before they move; null when unchanged
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param memberEpoch the member's current epoch
+   * @param heartbeatIntervalMs the interval between heartbeats
+   * @param acceptableRecoveryLagLegacy the maximum lag, in offsets, at which a warm-up task counts
+   *     as caught up
+   * @param taskOffsetIntervalMs the interval between task offset reports
+   * @param acceptableRecoveryLag the maximum lag, in offsets, at which a warm-up task counts as
+   *     caught up
+   * @param status the group statuses to report to the member, or null
+   * @param activeTasks the active tasks, or null if unchanged
+   * @param standbyTasks the standby tasks, or null if unchanged
+   * @param warmupTasks the warm-up tasks, or null if unchanged
    * @param topologyDescriptionRequired whether the member is asked to describe its topology
-   * @param endpointInformationEpoch which version of the endpoints the member has seen
-   * @param partitionsByUserEndpoint who holds which partitions, for interactive queries; null when
-   *     unchanged
+   * @param endpointInformationEpoch the epoch of the endpoint information that the member has seen
+   * @param partitionsByUserEndpoint the partitions hosted by each endpoint, for interactive
+   *     queries, or null if unchanged
    */
   @Api(ApiKey.STREAMS_GROUP_HEARTBEAT)
   public record Response(
@@ -188,25 +165,24 @@ public final class StreamsGroupHeartbeat {
       @Default("null") @Nullable List<EndpointToPartitions> partitionsByUserEndpoint) {
 
     /**
-     * A condition that the member should know of.
+     * A group status reported to the member.
      *
-     * @param statusCode the condition, as a code
-     * @param statusDetail the condition in words
+     * @param statusCode the numeric status code
+     * @param statusDetail a human-readable description of the status
      */
     public record Status(byte statusCode, String statusDetail) {}
 
     /**
-     * Tasks of one subtopology.
+     * The tasks of one subtopology, identified by partition.
      *
-     * @param subtopologyId which part of the topology
-     * @param partitions the numbers of the tasks' partitions
+     * @param partitions the partition index of each task
      */
     public record TaskIds(String subtopologyId, List<Integer> partitions) {}
 
     /**
-     * A member and the partitions that it holds.
+     * A member's interactive query endpoint and the partitions that it hosts.
      *
-     * @param userEndpoint where interactive queries reach the member, or null
+     * @param userEndpoint the member's endpoint for interactive queries
      * @param activePartitions the partitions of active tasks
      * @param standbyPartitions the partitions of standby tasks
      */
@@ -215,19 +191,13 @@ public final class StreamsGroupHeartbeat {
         List<TopicPartition> activePartitions,
         List<TopicPartition> standbyPartitions) {}
 
-    /**
-     * An address.
-     *
-     * @param host the host
-     * @param port the port
-     */
+    /** A host and port. */
     public record Endpoint(String host, @Uint16 int port) {}
 
     /**
-     * A topic and some of its partitions.
+     * A topic and a list of its partitions.
      *
-     * @param topic the topic's name
-     * @param partitions the numbers of the partitions
+     * @param partitions the partition indexes
      */
     public record TopicPartition(String topic, List<Integer> partitions) {}
   }

@@ -9,30 +9,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A streams group as {@code __consumer_offsets} keeps it (KIP-1071): one record each for the group,
- * its topology and its target's epoch, and three for every member. The int16 version stands before
- * each half and is not part of it; that of a key tells what the record is about.
+ * The {@code __consumer_offsets} records that store a streams group (KIP-1071): one each for the
+ * group metadata, the topology and the target assignment epoch, and three per member. The int16
+ * that precedes the key is the record type and the one that precedes the value is its version;
+ * neither is part of these schemas.
  */
 public final class StreamsGroupRecord {
   private StreamsGroupRecord() {}
 
-  /** The key of what concerns the whole group: kinds 17, 20 and 23. */
+  /** The key of the per-group records: types 17, 20 and 23. */
   @Versions(first = 17, last = 23)
   public record GroupKey(String groupId) {}
 
-  /** The key of what concerns one member: kinds 19, 21 and 22. */
+  /** The key of the per-member records: types 19, 21 and 22. */
   @Versions(first = 19, last = 22)
   public record MemberKey(String groupId, String memberId) {}
 
   /**
-   * The group itself, kind 17.
+   * The streams group's metadata: record type 17.
    *
-   * @param epoch rises whenever tasks may have to be assigned anew
-   * @param metadataHash of the topics that the topology reads and keeps
-   * @param validatedTopologyEpoch of the topology whose topics were found in order; -1 for none
-   * @param lastAssignmentConfigs with which the epoch was reached
-   * @param storedDescriptionTopologyEpoch of the description that a plugin of stock's holds
-   * @param failedDescriptionTopologyEpoch of the description that such a plugin refused
+   * @param epoch the group epoch, bumped whenever tasks may need to be reassigned
+   * @param metadataHash a hash of the metadata of the topology's source and internal topics
+   * @param validatedTopologyEpoch the epoch of the last topology whose topics passed validation, or
+   *     -1
+   * @param lastAssignmentConfigs the assignment configs in effect at this group epoch
+   * @param storedDescriptionTopologyEpoch the topology epoch of the description stored by Apache
+   *     Kafka's topology description plugin
+   * @param failedDescriptionTopologyEpoch the topology epoch of the description that the plugin
+   *     rejected
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Metadata(
@@ -44,13 +48,13 @@ public final class StreamsGroupRecord {
       @Tag(3) @Default("-1") int failedDescriptionTopologyEpoch) {}
 
   /**
-   * What a member says of itself, kind 19.
+   * A streams group member's metadata: record type 19.
    *
-   * @param rebalanceTimeoutMs how long it may take to give tasks up
-   * @param topologyEpoch of the topology that it runs
-   * @param processId shared by the threads of a process
-   * @param userEndpoint where interactive queries reach it
-   * @param clientTags by which standbys are spread
+   * @param rebalanceTimeoutMs the maximum time that the member may take to revoke tasks
+   * @param topologyEpoch the epoch of the topology that the member runs
+   * @param processId the id shared by all stream threads of one process
+   * @param userEndpoint the member's endpoint for interactive queries
+   * @param clientTags the tags used for rack-aware assignment of standby tasks
    */
   @Versions(last = 0, flexibleSince = 0)
   public record MemberMetadata(
@@ -65,24 +69,25 @@ public final class StreamsGroupRecord {
       List<KeyValue> clientTags) {}
 
   /**
-   * For which epoch of the group the targets were computed, kind 20.
+   * The group epoch for which the target assignment was computed: record type 20.
    *
-   * @param assignmentTimestamp when that was, milliseconds
+   * @param assignmentTimestamp the time at which the assignment was computed, in milliseconds
    */
   @Versions(last = 0, flexibleSince = 0)
   public record TargetMetadata(int assignmentEpoch, @Tag(0) @Ignorable long assignmentTimestamp) {}
 
-  /** What a member shall have in the end, kind 21. */
+  /** A member's target assignment: record type 21. */
   @Versions(last = 0, flexibleSince = 0)
   public record TargetMember(
       List<TaskIds> activeTasks, List<TaskIds> standbyTasks, List<TaskIds> warmupTasks) {}
 
   /**
-   * What a member has, kind 22.
+   * A member's current assignment: record type 22.
    *
-   * @param memberEpoch that its next heartbeat shall name
-   * @param previousMemberEpoch that it names when it did not get the last answer
-   * @param state 0 stable, 1 gives tasks up, 2 waits for tasks of others
+   * @param memberEpoch the epoch expected in the member's next heartbeat
+   * @param previousMemberEpoch the previous epoch, also accepted in case the last heartbeat
+   *     response was lost
+   * @param state 0 stable, 1 has tasks to revoke, 2 is waiting for other members to release tasks
    */
   @Versions(last = 0, flexibleSince = 0)
   public record CurrentMember(
@@ -96,23 +101,24 @@ public final class StreamsGroupRecord {
       List<HeldTaskIds> standbyTasksPendingRevocation,
       List<HeldTaskIds> warmupTasksPendingRevocation) {}
 
-  /** What the application runs, kind 23. */
+  /** The topology of the Kafka Streams application: record type 23. */
   @Versions(last = 0, flexibleSince = 0)
   public record Topology(int epoch, List<Subtopology> subtopologies) {}
 
-  /** An address. */
+  /** A host and port. */
   public record Endpoint(String host, @Uint16 int port) {}
 
-  /** A name and its value. */
+  /** A key-value pair. */
   public record KeyValue(String key, String value) {}
 
-  /** Tasks of one subtopology. */
+  /** The tasks of one subtopology, identified by partition. */
   public record TaskIds(String subtopologyId, List<Integer> partitions) {}
 
   /**
-   * Tasks of one subtopology that a member has.
+   * The tasks of one subtopology that are currently assigned to a member.
    *
-   * @param assignmentEpochs when the member got each of them; empty but for active tasks
+   * @param assignmentEpochs the epoch at which each task was assigned; empty except for active
+   *     tasks
    */
   public record HeldTaskIds(
       String subtopologyId,
@@ -120,13 +126,13 @@ public final class StreamsGroupRecord {
       @Tag(0) @Nullable List<Integer> assignmentEpochs) {}
 
   /**
-   * A part of the topology that is scheduled on its own.
+   * A subtopology of a Kafka Streams topology.
    *
-   * @param sourceTopics that it reads
-   * @param stateChangelogTopics that changes of its state are logged to
-   * @param repartitionSinkTopics that it writes for other parts
-   * @param repartitionSourceTopics that other parts write for it
-   * @param copartitionGroups topics that must have equal partition counts
+   * @param sourceTopics the topics that the subtopology reads
+   * @param stateChangelogTopics the changelog topics of its state stores
+   * @param repartitionSinkTopics the repartition topics that it writes
+   * @param repartitionSourceTopics the repartition topics that it reads
+   * @param copartitionGroups the sets of topics that must have equal partition counts
    */
   public record Subtopology(
       String subtopologyId,
@@ -138,15 +144,18 @@ public final class StreamsGroupRecord {
       List<CopartitionGroup> copartitionGroups) {}
 
   /**
-   * A topic that the application has made for itself.
+   * An internal topic (changelog or repartition) of a Kafka Streams application.
    *
-   * @param partitions 0 for as many as what feeds it has
-   * @param replicationFactor 0 for the default
+   * @param partitions the partition count, or 0 to derive it from the source topics
+   * @param replicationFactor the replication factor, or 0 for the default
    */
   public record TopicInfo(
       String name, int partitions, short replicationFactor, List<KeyValue> topicConfigs) {}
 
-  /** Topics that must have equal partition counts, as positions in the lists of the subtopology. */
+  /**
+   * A set of topics that must be co-partitioned (have equal partition counts). Each value is an
+   * index into the subtopology's list of the same name.
+   */
   public record CopartitionGroup(
       List<Short> sourceTopics,
       List<Short> sourceTopicRegex,

@@ -7,47 +7,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams topology description.
+ * Sends the description of a Kafka Streams topology to the group coordinator.
  *
- * <p>Key 93, version 0, flexible since 0. Sent by clients.
+ * <p>API key 93, version 0, flexible since version 0. Sent by clients.
  */
 public final class StreamsGroupTopologyDescriptionUpdate {
 
   private StreamsGroupTopologyDescriptionUpdate() {}
 
   /**
-   * What is asked.
+   * The StreamsGroupTopologyDescriptionUpdate request.
    *
-   * @param groupId the group's id
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param topologyEpoch the epoch of the topology
-   * @param topologyDescription the topology in words, or null
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param topologyDescription the description of the topology
    */
   @Api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE)
   public record Request(
       String groupId, String memberId, int topologyEpoch, TopologyDescription topologyDescription) {
 
-    /**
-     * A topology in words.
-     *
-     * @param subtopologies the parts of the topology that are scheduled on their own
-     * @param globalStores the stores that every instance holds whole
-     */
+    /** The description of a Kafka Streams topology: its processor nodes and stores. */
     public record TopologyDescription(
         List<TopologyDescriptionSubtopology> subtopologies,
         List<TopologyDescriptionGlobalStore> globalStores) {}
 
-    /**
-     * A part of the topology that is scheduled on its own.
-     *
-     * @param subtopologyId which part of the topology
-     * @param nodes the nodes of the graph
-     */
+    /** A subtopology of a Kafka Streams topology. */
     public record TopologyDescriptionSubtopology(
         String subtopologyId, List<TopologyDescriptionNode> nodes) {}
 
     /**
-     * A store that every instance holds whole.
+     * A global state store, which every application instance holds in full.
      *
      * @param source the node that reads the store's topic
      * @param processor the processor that fills the store
@@ -56,14 +44,13 @@ public final class StreamsGroupTopologyDescriptionUpdate {
         TopologyDescriptionNode source, TopologyDescriptionNode processor) {}
 
     /**
-     * A node of the graph.
+     * A source, processor or sink node of a topology.
      *
-     * @param name the node's name
      * @param nodeType 1 source, 2 processor, 3 sink
-     * @param sourceTopics the topics that it reads from
+     * @param sourceTopics the input topics
      * @param sinkTopic the topic that a sink writes to, or null
      * @param stores the stores that the node uses
-     * @param successors the nodes that come after
+     * @param successors the downstream nodes
      */
     public record TopologyDescriptionNode(
         String name,
@@ -75,12 +62,12 @@ public final class StreamsGroupTopologyDescriptionUpdate {
   }
 
   /**
-   * What is answered.
+   * The StreamsGroupTopologyDescriptionUpdate response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
    */
   @Api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE)
   public record Response(

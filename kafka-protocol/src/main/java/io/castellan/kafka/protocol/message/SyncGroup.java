@@ -10,24 +10,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classic group: leader hands in, members get assignments.
+ * Distributes assignments in a classic group: the group leader submits them and each member
+ * receives its own.
  *
- * <p>Key 14, versions 0 to 5, flexible since 4. Sent by clients.
+ * <p>API key 14, versions 0 to 5, flexible since version 4. Sent by clients.
  */
 public final class SyncGroup {
 
   private SyncGroup() {}
 
   /**
-   * What is asked.
+   * The SyncGroup request.
    *
-   * @param groupId the group's id
-   * @param generationId the generation of the group
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param groupInstanceId the id of a static member, or null
-   * @param protocolType what kind of group it is, such as consumer
-   * @param protocolName the assignor that all members understand
-   * @param assignments what each member shall consume; only the leader sends it
+   * @param generationId the group's generation
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param groupInstanceId the {@code group.instance.id} of a static member, or null
+   * @param protocolType the group's protocol type, such as consumer
+   * @param protocolName the selected protocol (assignor), which all members support
+   * @param assignments each member's assignment; sent only by the group leader
    */
   @Api(ApiKey.SYNC_GROUP)
   public record Request(
@@ -40,23 +40,23 @@ public final class SyncGroup {
       List<Assignment> assignments) {
 
     /**
-     * An assignment.
+     * The partitions assigned to a group member.
      *
-     * @param memberId the id that the coordinator knows the member by; empty before it has one
-     * @param assignment what the member is to consume, as the protocol type defines it
+     * @param memberId the member id, or empty if none has been assigned yet
+     * @param assignment the member's assignment, serialized according to the protocol type
      */
     public record Assignment(String memberId, Bytes assignment) {}
   }
 
   /**
-   * What is answered.
+   * The SyncGroup response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param protocolType what kind of group it is, such as consumer
-   * @param protocolName the assignor that all members understand
-   * @param assignment what the member is to consume, as the protocol type defines it
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param protocolType the group's protocol type, such as consumer
+   * @param protocolName the selected protocol (assignor), which all members support
+   * @param assignment the member's assignment, serialized according to the protocol type
    */
   @Api(ApiKey.SYNC_GROUP)
   public record Response(

@@ -8,30 +8,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the transactions of a producer stand, as {@code __transaction_state} keeps it. The int16
- * version stands before each half and is not part of it.
+ * The {@code __transaction_state} record that stores the transaction state of a transactional id.
+ * The int16 version that precedes the key and the value is not part of these schemas.
  */
 public final class TransactionLogRecord {
   private TransactionLogRecord() {}
 
-  /** The record's key. */
+  /** The record key. */
   @Versions(last = 0)
   public record Key(String transactionalId) {}
 
   /**
-   * The record's value.
+   * The record value.
    *
-   * @param producerId the producer's id
-   * @param previousProducerId the id before it, while a client may still use that; -1 for none
-   * @param nextProducerId the id that follows when the transaction has ended; -1 for none
-   * @param producerEpoch the epoch that fences older instances of the producer
-   * @param nextProducerEpoch the epoch that follows when the transaction has ended; -1 for none
-   * @param transactionTimeoutMs how long a transaction may stay open
-   * @param transactionStatus the state by its number
-   * @param transactionPartitions what the transaction writes to; null without one
-   * @param transactionLastUpdateTimestampMs when this was written
-   * @param transactionStartTimestampMs when the transaction began; -1 for never
-   * @param clientTransactionVersion how the client ends its transactions (KIP-890)
+   * @param previousProducerId the previous producer id, which a client may still use, or -1
+   * @param nextProducerId the producer id to use after the transaction completes, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer
+   * @param nextProducerEpoch the producer epoch to use after the transaction completes, or -1
+   * @param transactionStatus the numeric id of the transaction state
+   * @param transactionPartitions the partitions in the transaction, or null if there is no
+   *     transaction
+   * @param transactionLastUpdateTimestampMs the time at which this record was written
+   * @param transactionStartTimestampMs the start time of the transaction, or -1 if none has started
+   * @param clientTransactionVersion the transaction protocol version that the client uses (KIP-890)
    */
   @Versions(last = 1, flexibleSince = 1)
   public record Value(
@@ -47,7 +46,7 @@ public final class TransactionLogRecord {
       long transactionStartTimestampMs,
       @Since(1) @Tag(2) short clientTransactionVersion) {
 
-    /** The partitions of one topic. */
+    /** The partitions of one topic that are part of the transaction. */
     public record Partitions(String topic, List<Integer> partitionIds) {}
   }
 }

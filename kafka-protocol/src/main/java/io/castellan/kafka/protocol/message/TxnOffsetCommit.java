@@ -11,26 +11,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commit offsets as part of a transaction.
+ * Commits consumer offsets as part of a transaction.
  *
- * <p>Key 28, versions 0 to 6, flexible since 3. Sent by clients.
+ * <p>API key 28, versions 0 to 6, flexible since version 3. Sent by clients.
  */
 public final class TxnOffsetCommit {
 
   private TxnOffsetCommit() {}
 
   /**
-   * What is asked.
+   * The TxnOffsetCommit request.
    *
-   * @param transactionalId the id that the producer's transactions go by
-   * @param groupId the group's id
-   * @param producerId the producer's id, or -1
-   * @param producerEpoch the epoch that fences older instances of the producer, or -1
+   * @param producerId the producer id, or -1
+   * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
    * @param generationIdOrMemberEpoch the generation of a classic group or the epoch of the member;
    *     -1 outside a group
-   * @param memberId the id that the coordinator knows the member by; empty before it has one
-   * @param groupInstanceId the id of a static member, or null
-   * @param topics the topics, each with its partitions
+   * @param memberId the member id, or empty if none has been assigned yet
+   * @param groupInstanceId the {@code group.instance.id} of a static member, or null
    */
   @Api(ApiKey.TXN_OFFSET_COMMIT)
   public record Request(
@@ -44,11 +41,9 @@ public final class TxnOffsetCommit {
       List<Topic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the TxnOffsetCommit request.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(
         @Until(6) @Ignorable String name,
@@ -56,12 +51,11 @@ public final class TxnOffsetCommit {
         List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the TxnOffsetCommit request.
      *
-     * @param partitionIndex the partition's number within the topic
      * @param committedOffset the next offset that the group will read
      * @param committedLeaderEpoch the leader epoch of the last record that was read, or -1
-     * @param committedMetadata what the client stores beside the offset, or null
+     * @param committedMetadata the client's metadata for the offset, or null
      */
     public record Partition(
         int partitionIndex,
@@ -71,21 +65,18 @@ public final class TxnOffsetCommit {
   }
 
   /**
-   * What is answered.
+   * The TxnOffsetCommit response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param topics the topics, each with its partitions
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
    */
   @Api(ApiKey.TXN_OFFSET_COMMIT)
   public record Response(int throttleTimeMs, List<Topic> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the TxnOffsetCommit response.
      *
-     * @param name the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record Topic(
         @Until(6) @Ignorable String name,
@@ -93,10 +84,9 @@ public final class TxnOffsetCommit {
         List<Partition> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the TxnOffsetCommit response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record Partition(int partitionIndex, short errorCode) {}
   }

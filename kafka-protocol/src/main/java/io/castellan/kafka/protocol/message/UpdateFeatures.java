@@ -10,20 +10,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finalize feature levels.
+ * Updates finalized feature levels.
  *
- * <p>Key 57, versions 0 to 2, flexible since 0. Sent by administrative clients.
+ * <p>API key 57, versions 0 to 2, flexible since version 0. Sent by admin clients.
  */
 public final class UpdateFeatures {
 
   private UpdateFeatures() {}
 
   /**
-   * What is asked.
+   * The UpdateFeatures request.
    *
-   * @param timeoutMs how long the broker may take, in milliseconds
+   * @param timeoutMs the maximum time to wait for the operation to complete
    * @param featureUpdates the features to change
-   * @param validateOnly whether to check only, and change nothing
+   * @param validateOnly whether to validate the request without applying it
    */
   @Api(ApiKey.UPDATE_FEATURES)
   public record Request(
@@ -32,11 +32,10 @@ public final class UpdateFeatures {
       @Since(1) boolean validateOnly) {
 
     /**
-     * A feature to change.
+     * An update to one finalized feature.
      *
-     * @param feature the feature's name
      * @param maxVersionLevel the highest level, inclusive
-     * @param allowDowngrade whether the level may fall
+     * @param allowDowngrade whether the feature level may be lowered
      * @param upgradeType 1 upgrade, 2 safe downgrade, 3 unsafe downgrade
      */
     public record FeatureUpdateKey(
@@ -47,13 +46,13 @@ public final class UpdateFeatures {
   }
 
   /**
-   * What is answered.
+   * The UpdateFeatures response.
    *
-   * @param throttleTimeMs how long the quota makes the client wait before its next request, in
-   *     milliseconds
-   * @param errorCode what went wrong, or 0; see ErrorCode
-   * @param errorMessage the error in words for a person, or null
-   * @param results one outcome per thing asked for
+   * @param throttleTimeMs the time for which the client is throttled because of a quota violation,
+   *     or 0
+   * @param errorCode the {@code ErrorCode}, or 0 on success
+   * @param errorMessage the error message, or null
+   * @param results one result per requested item
    */
   @Api(ApiKey.UPDATE_FEATURES)
   public record Response(
@@ -63,11 +62,10 @@ public final class UpdateFeatures {
       @Until(2) @Ignorable List<UpdatableFeatureResult> results) {
 
     /**
-     * An outcome.
+     * The result of updating one feature.
      *
-     * @param feature the feature's name
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record UpdatableFeatureResult(
         String feature, short errorCode, @Nullable String errorMessage) {}

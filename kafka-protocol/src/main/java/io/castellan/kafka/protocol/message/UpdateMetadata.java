@@ -12,25 +12,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refresh the metadata cache of a broker.
+ * Updates a broker's metadata cache.
  *
- * <p>Key 6, versions 0 to 8, flexible since 6. Sent by the controller, to brokers.
+ * <p>API key 6, versions 0 to 8, flexible since version 6. Sent by the controller to brokers.
  */
 public final class UpdateMetadata {
 
   private UpdateMetadata() {}
 
   /**
-   * What is asked.
+   * The UpdateMetadata request.
    *
    * @param controllerId the id of the controller, or -1
-   * @param isKRaftController whether the controller is one of KRaft
-   * @param type 0 when unknown, 1 for a change, 2 for the full state
-   * @param controllerEpoch the epoch of the controller, which fences its predecessors
-   * @param brokerEpoch the zxid that the broker registered with, or -1
-   * @param ungroupedPartitionStates the partitions, not yet grouped by topic
-   * @param topicStates the topics, each with its partitions
-   * @param liveBrokers the brokers that are alive
+   * @param isKRaftController whether the sender is a KRaft controller
+   * @param type 0 unknown, 1 incremental, 2 full
+   * @param controllerEpoch the controller epoch, which fences earlier controllers
+   * @param brokerEpoch the broker epoch (the zxid of its ZooKeeper registration), or -1
+   * @param ungroupedPartitionStates the partitions as a flat list, used by older versions
+   * @param liveBrokers the live brokers
    */
   @Api(ApiKey.UPDATE_METADATA)
   public record Request(
@@ -44,16 +43,14 @@ public final class UpdateMetadata {
       List<Broker> liveBrokers) {
 
     /**
-     * A partition.
+     * The per-partition data of the UpdateMetadata request.
      *
-     * @param topicName the topic's name
-     * @param partitionIndex the partition's number within the topic
-     * @param controllerEpoch the epoch of the controller, which fences its predecessors
-     * @param leader the id of the broker that leads, or -1
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param isr the replicas that are in sync
+     * @param controllerEpoch the controller epoch, which fences earlier controllers
+     * @param leader the leader's broker id, or -1
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param isr the in-sync replicas
      * @param zkVersion the version of the partition's state znode
-     * @param replicas the brokers that hold the partition, the preferred leader first
+     * @param replicas the assigned replicas, preferred leader first
      * @param offlineReplicas the replicas whose broker or log directory is down
      */
     public record PartitionState(
@@ -68,11 +65,9 @@ public final class UpdateMetadata {
         @Since(4) @Ignorable List<Integer> offlineReplicas) {}
 
     /**
-     * A topic.
+     * The per-topic data of the UpdateMetadata request.
      *
-     * @param topicName the topic's name
-     * @param topicId the topic's id; zero when it has none
-     * @param partitionStates the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record TopicState(
         String topicName,
@@ -80,12 +75,9 @@ public final class UpdateMetadata {
         List<PartitionState> partitionStates) {}
 
     /**
-     * A broker that is alive.
+     * A live broker and its endpoints.
      *
-     * @param id the broker's id
-     * @param v0Host the broker's host
-     * @param v0Port the broker's port
-     * @param endpoints where the broker listens
+     * @param endpoints the broker's listener endpoints
      * @param rack the broker's rack, or null
      */
     public record Broker(
@@ -96,10 +88,8 @@ public final class UpdateMetadata {
         @Since(2) @Ignorable @Nullable String rack) {}
 
     /**
-     * An address.
+     * One listener endpoint of a broker.
      *
-     * @param port the port
-     * @param host the host
      * @param listener the listener's name
      * @param securityProtocol 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL
      */
@@ -108,9 +98,9 @@ public final class UpdateMetadata {
   }
 
   /**
-   * What is answered.
+   * The UpdateMetadata response.
    *
-   * @param errorCode what went wrong, or 0; see ErrorCode
+   * @param errorCode the {@code ErrorCode}, or 0 on success
    */
   @Api(ApiKey.UPDATE_METADATA)
   public record Response(short errorCode) {}

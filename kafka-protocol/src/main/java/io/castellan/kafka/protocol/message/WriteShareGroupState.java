@@ -10,40 +10,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Share state: write.
+ * Writes share-partition state to the share coordinator.
  *
- * <p>Key 85, versions 0 to 1, flexible since 0. Sent by brokers.
+ * <p>API key 85, versions 0 to 1, flexible since version 0. Sent by brokers.
  */
 public final class WriteShareGroupState {
 
   private WriteShareGroupState() {}
 
-  /**
-   * What is asked.
-   *
-   * @param groupId the group's id
-   * @param topics the topics, each with its partitions
-   */
+  /** The WriteShareGroupState request. */
   @Api(ApiKey.WRITE_SHARE_GROUP_STATE)
   public record Request(String groupId, List<WriteStateData> topics) {
 
     /**
-     * A topic.
+     * The per-topic data of the WriteShareGroupState request.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record WriteStateData(Uuid topicId, List<PartitionData> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the WriteShareGroupState request.
      *
-     * @param partition the partition's number within the topic
      * @param stateEpoch the epoch of the share-partition's state
-     * @param leaderEpoch the epoch of the leader, or -1 when unknown
-     * @param startOffset the first offset that is still to be delivered, or -1
-     * @param deliveryCompleteCount how many records beyond the start offset are done with, or -1
-     * @param stateBatches ranges of offsets with the state of their delivery
+     * @param leaderEpoch the leader epoch, or -1 if unknown
+     * @param startOffset the share-partition start offset, or -1
+     * @param deliveryCompleteCount the number of records past the start offset whose delivery is
+     *     complete, or -1
+     * @param stateBatches the delivery state of each offset range
      */
     public record PartitionData(
         int partition,
@@ -54,39 +48,37 @@ public final class WriteShareGroupState {
         List<StateBatch> stateBatches) {}
 
     /**
-     * A range of records and the state of their delivery.
+     * The delivery state of a range of offsets.
      *
      * @param firstOffset the first offset of the range, inclusive
      * @param lastOffset the last offset of the range, inclusive
      * @param deliveryState 0 available, 2 acknowledged, 4 archived
-     * @param deliveryCount how often the records have been delivered
+     * @param deliveryCount the number of times the records have been delivered
      */
     public record StateBatch(
         long firstOffset, long lastOffset, byte deliveryState, short deliveryCount) {}
   }
 
   /**
-   * What is answered.
+   * The WriteShareGroupState response.
    *
-   * @param results one outcome per thing asked for
+   * @param results one result per requested item
    */
   @Api(ApiKey.WRITE_SHARE_GROUP_STATE)
   public record Response(List<WriteStateResult> results) {
 
     /**
-     * A topic.
+     * The per-topic data of the WriteShareGroupState response.
      *
-     * @param topicId the topic's id; zero when it has none
-     * @param partitions the partitions of the topic
+     * @param topicId the topic id, or zero if there is none
      */
     public record WriteStateResult(Uuid topicId, List<PartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the WriteShareGroupState response.
      *
-     * @param partition the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
-     * @param errorMessage the error in words for a person, or null
+     * @param errorCode the {@code ErrorCode}, or 0 on success
+     * @param errorMessage the error message, or null
      */
     public record PartitionResult(
         int partition, short errorCode, @Default("null") @Nullable String errorMessage) {}

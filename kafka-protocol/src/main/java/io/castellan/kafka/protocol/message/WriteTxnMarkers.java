@@ -7,30 +7,29 @@ import io.castellan.kafka.protocol.schema.Since;
 import java.util.List;
 
 /**
- * Write transaction markers.
+ * Writes transaction commit or abort markers to partitions.
  *
- * <p>Key 27, versions 0 to 2, flexible since 1. Sent by transaction coordinators, to brokers.
+ * <p>API key 27, versions 0 to 2, flexible since version 1. Sent by transaction coordinators to
+ * brokers.
  */
 public final class WriteTxnMarkers {
 
   private WriteTxnMarkers() {}
 
   /**
-   * What is asked.
+   * The WriteTxnMarkers request.
    *
-   * @param markers one per transaction
+   * @param markers one entry per transaction
    */
   @Api(ApiKey.WRITE_TXN_MARKERS)
   public record Request(List<WritableTxnMarker> markers) {
 
     /**
-     * The end of a transaction.
+     * The commit or abort marker of one transaction.
      *
-     * @param producerId the producer's id, or -1
-     * @param producerEpoch the epoch that fences older instances of the producer, or -1
-     * @param transactionResult whether it was committed; else aborted
-     * @param topics the topics, each with its partitions
-     * @param coordinatorEpoch the epoch of the transaction coordinator
+     * @param producerId the producer id, or -1
+     * @param producerEpoch the producer epoch, which fences older instances of the producer, or -1
+     * @param transactionResult true for a commit, false for an abort
      * @param transactionVersion the version of the transaction protocol (KIP-890)
      */
     public record WritableTxnMarker(
@@ -42,45 +41,37 @@ public final class WriteTxnMarkers {
         @Since(2) @Ignorable byte transactionVersion) {}
 
     /**
-     * A topic.
+     * The per-topic data of the WriteTxnMarkers request.
      *
-     * @param name the topic's name
-     * @param partitionIndexes the numbers of the partitions
+     * @param partitionIndexes the partition indexes
      */
     public record WritableTxnMarkerTopic(String name, List<Integer> partitionIndexes) {}
   }
 
   /**
-   * What is answered.
+   * The WriteTxnMarkers response.
    *
-   * @param markers one per transaction
+   * @param markers one entry per transaction
    */
   @Api(ApiKey.WRITE_TXN_MARKERS)
   public record Response(List<WritableTxnMarkerResult> markers) {
 
     /**
-     * The end of a transaction.
+     * The result of writing one transaction's markers.
      *
-     * @param producerId the producer's id, or -1
-     * @param topics the topics, each with its partitions
+     * @param producerId the producer id, or -1
      */
     public record WritableTxnMarkerResult(
         long producerId, List<WritableTxnMarkerTopicResult> topics) {}
 
-    /**
-     * A topic.
-     *
-     * @param name the topic's name
-     * @param partitions the partitions of the topic
-     */
+    /** The per-topic data of the WriteTxnMarkers response. */
     public record WritableTxnMarkerTopicResult(
         String name, List<WritableTxnMarkerPartitionResult> partitions) {}
 
     /**
-     * A partition.
+     * The per-partition data of the WriteTxnMarkers response.
      *
-     * @param partitionIndex the partition's number within the topic
-     * @param errorCode what went wrong, or 0; see ErrorCode
+     * @param errorCode the {@code ErrorCode}, or 0 on success
      */
     public record WritableTxnMarkerPartitionResult(int partitionIndex, short errorCode) {}
   }

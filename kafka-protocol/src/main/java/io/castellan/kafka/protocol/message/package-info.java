@@ -1,10 +1,11 @@
 /**
- * The messages, one file per API, and the records and blobs that coordinators and consumers keep in
- * the same encoding. Records only: a declaration is its schema, in wire order, see {@link
- * io.castellan.kafka.protocol.schema}.
+ * Kafka's request and response messages, one class per API, and the coordinator records and
+ * consumer protocol messages that use the same encoding. Every message is a Java record whose
+ * components, in wire order, are its schema; see {@link io.castellan.kafka.protocol.schema}.
  *
- * <p>Names are those of the newest release. A structure is named as in the protocol guide, without
- * the name of the API that it stands in. A field's history stands beside it.
+ * <p>Names follow the latest Apache Kafka release. Nested structs are named as in the protocol
+ * guide, without the API name as a prefix. Annotations on each field give the versions in which it
+ * exists.
  */
 @NullMarked
 package io.castellan.kafka.protocol.message;

@@ -9,19 +9,22 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of a connection into frames and passes each on as a {@link ByteBuf} without its
- * length, which the next handler releases. Owned by the connection's event loop.
+ * Splits a connection's bytes into Kafka frames. Each frame is passed on without its length prefix,
+ * as a {@link ByteBuf} that the next handler must release. Owned by the connection's event loop.
  *
- * <p>A frame that came alone is the buffer that was received, one that came with others a retained
- * slice of it. One that came in pieces is gathered in a buffer of its own, which grows as the bytes
- * arrive and never by what the length says, and not beyond what {@link UnfinishedFrames} allows. A
- * length out of bounds is a {@link DecodeException} to the next handler; after it, all input is
- * dropped.
+ * <p>A read that contains exactly one frame is passed on as is, and a read that contains several is
+ * passed on as retained slices. A frame that spans reads is accumulated in its own buffer. That
+ * buffer grows with the bytes received, never with the declared length, and counts against the
+ * {@link UnfinishedFrames} limit. An invalid length fires a {@link DecodeException} to the next
+ * handler, and all later input is discarded.
  */
 public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private static final int LENGTH_BYTES = 4;
 
-  /** What a frame in pieces gets at first, unless it is shorter or has brought more. */
+  /**
+   * The initial buffer capacity for a partial frame, unless the frame is shorter or more bytes have
+   * already arrived.
+   */
   private static final int FIRST_CAPACITY = 512;
 
   private final IntSupplier maxFrameBytes;
@@ -32,21 +35,25 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
 
   private @Nullable ChannelHandlerContext context;
 
-  /** A frame that is not complete, its length included. */
+  /** The partially received frame, including its length prefix. */
   private @Nullable ByteBuf partial;
 
   private boolean dead;
 
   /**
-   * @param maxFrameBytes the longest frame to accept, {@code socket.request.max.bytes}
+   * Creates a decoder with a fixed maximum frame size and no shared memory limit.
+   *
+   * @param maxFrameBytes the maximum frame size ({@code socket.request.max.bytes})
    */
   public KafkaFrameDecoder(int maxFrameBytes) {
     this(() -> maxFrameBytes, UnfinishedFrames.unbounded());
   }
 
   /**
-   * @param maxFrameBytes the longest frame to accept from now on; asked on the event loop
-   * @param unfinished counts what this connection and others hold
+   * Creates a decoder whose maximum frame size can change at runtime.
+   *
+   * @param maxFrameBytes supplies the current maximum frame size; called on the event loop
+   * @param unfinished the shared limit on the memory that all connections use for partial frames
    */
   public KafkaFrameDecoder(IntSupplier maxFrameBytes, UnfinishedFrames unfinished) {
     this.maxFrameBytes = maxFrameBytes;
@@ -86,7 +93,7 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Whether it is one frame, all of it and nothing else: so most requests come. */
+  /** Returns whether the buffer holds exactly one complete frame, which is the common case. */
   private boolean isFrame(ByteBuf in) {
     int length = in.readableBytes() - LENGTH_BYTES;
     return length > 0
@@ -105,12 +112,15 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private int checkedLength(int length) {
     int max = maxFrameBytes.getAsInt();
     if (length <= 0 || length > max) {
-      throw new DecodeException("frame length: " + length + " (expected: 1 to " + max + ")");
+      throw new DecodeException(
+          "Invalid frame length: " + length + " (expected: 1 to " + max + ")");
     }
     return length;
   }
 
-  /** Move what the frame in pieces still needs; pass it on when it has all. */
+  /**
+   * Copies the missing bytes into the partial frame, and passes the frame on once it is complete.
+   */
   private void completePartial(ChannelHandlerContext ctx, ByteBuf in) {
     while (partial != null && in.isReadable()) {
       int wanted = wanted(partial);
@@ -127,14 +137,17 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** How many bytes the frame has in all as far as can be told, its length included. */
+  /**
+   * Returns the frame's total size including the length prefix, or the prefix size if the length
+   * has not fully arrived.
+   */
   private int wanted(ByteBuf begun) {
     return begun.readableBytes() < LENGTH_BYTES
         ? LENGTH_BYTES
         : LENGTH_BYTES + checkedLength(begun.getInt(begun.readerIndex()));
   }
 
-  /** Double the buffer, but not beyond the frame's end. */
+  /** Grows the buffer by doubling, up to the size of the frame. */
   private void makeRoom(ByteBuf begun, int more, int wanted) {
     int needed = begun.readableBytes() + more;
     if (needed > begun.capacity()) {
@@ -149,16 +162,16 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
     unfinished.add(more);
   }
 
-  /** What the unfinished frame takes of the memory. Any thread. */
+  /** Returns the memory used by the partial frame. May be called from any thread. */
   int heldBytes() {
     return heldBytes;
   }
 
   /**
-   * Give up the unfinished frame, and the connection, if there is still too much of them. Any
-   * thread.
+   * Schedules a check that discards the partial frame and fails the connection if the shared memory
+   * limit is still exceeded. May be called from any thread.
    *
-   * @return false if the connection is gone already
+   * @return false if the check could not be scheduled because the connection is gone
    */
   boolean reconsider() {
     ChannelHandlerContext ctx = context;
@@ -182,8 +195,8 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Keep the beginning of a frame, in at most twice the room that it takes: some hundreds of
-   * connections that claim large frames and send no more must not cost what they claim.
+   * Buffers the start of a frame, allocating in proportion to the bytes received. Otherwise
+   * connections that declare large frames and then stall could exhaust memory.
    */
   private void keep(ChannelHandlerContext ctx, ByteBuf in) {
     int have = in.readableBytes();

@@ -10,31 +10,31 @@ import io.netty.handler.codec.MessageToMessageEncoder;
 import java.util.List;
 
 /**
- * Hands the parts of an {@link OutboundFrame} to the channel in their order: buffers, and file
- * regions untouched, so that the transport sends those from the file. Streams are sent by a {@link
- * RecordsStreamWriter}, which it puts in front of itself when the first one comes.
+ * Writes the parts of an {@link OutboundFrame} to the channel in order. File regions are passed
+ * through so that the transport can send them with zero copy. Streams are sent by a {@link
+ * RecordsStreamWriter}, which this encoder adds to the pipeline when it sees the first stream.
  */
 public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFrame> {
   private final boolean readsFiles;
   private boolean streams;
 
-  /** An encoder for one connection. */
+  /** Creates an encoder for one connection that sends file regions with zero copy. */
   public KafkaFrameEncoder() {
     this(false);
   }
 
   /**
-   * An encoder for one connection.
+   * Creates an encoder for one connection.
    *
-   * @param readsFiles whether records are to be read from their files, for a handler before this
-   *     one that must see them
+   * @param readsFiles whether to read file-backed records into memory, for an outbound handler such
+   *     as TLS that needs the bytes
    */
   public KafkaFrameEncoder(boolean readsFiles) {
     super(OutboundFrame.class);
     this.readsFiles = readsFiles;
   }
 
-  /** Most answers are one buffer, which needs no list of parts. */
+  /** Writes a single-buffer frame directly, which avoids a list of parts for most responses. */
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise)
       throws Exception {
@@ -53,7 +53,8 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
       out.replaceAll(part -> part instanceof Streamable records ? records.stream() : part);
     }
     if (!streams && hasStream(out)) {
-      // Only connections of old consumers, of backfills and with TLS ever need it.
+      // Added lazily, because only old consumers, consumers catching up on a backlog and TLS
+      // connections need a stream writer.
       streams = true;
       ctx.pipeline().addBefore(ctx.name(), null, new RecordsStreamWriter());
     }

@@ -14,17 +14,16 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends {@link RecordsStream}s: one part at a time, the next one asked for when the last one has
- * left. What is written after a stream waits until its end.
+ * Sends {@link RecordsStream}s one part at a time, requesting the next part once the previous one
+ * has been written. Messages written after a stream are queued until the stream ends.
  *
- * <p>While a stream is being sent the channel counts as not writable, whatever its buffer holds, so
- * that those above stop handing over answers and reading requests, as they do for any peer that
- * does not read fast enough.
+ * <p>The channel is marked unwritable while a stream is being sent. Other handlers then stop
+ * writing responses and reading requests, as they do for a slow peer.
  *
  * <p>Owned by the connection's event loop.
  */
 final class RecordsStreamWriter extends ChannelDuplexHandler {
-  /** Which of the channel's writability flags of user's choice is ours. */
+  /** The index of the user-defined writability flag that this handler uses. */
   private static final int WRITABILITY_FLAG = 1;
 
   private record Held(Object message, ChannelPromise promise) {}
@@ -139,7 +138,7 @@ final class RecordsStreamWriter extends ChannelDuplexHandler {
   private void letGo() {
     gone = true;
     if (stream != null && !awaiting) {
-      stream.release(); // else when the part comes that is awaited
+      stream.release(); // otherwise onPart releases it when the pending part arrives
     }
     stream = null;
     Held next;

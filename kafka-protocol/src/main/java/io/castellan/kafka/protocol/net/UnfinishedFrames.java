@@ -7,35 +7,37 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory that the connections of a server hold for frames whose end has not come, all together.
- * Any thread.
+ * Limits the total memory that a server's connections use for partially received frames.
+ * Thread-safe.
  *
- * <p>One connection may hold as much as its longest frame, and for as long as it likes: a dozen
- * that send nearly all of one and then nothing would use up the memory of all others. So there is a
- * common bound, and where it is passed, the connection that holds most is closed. Clients that send
- * whole requests hold little, and not for long.
+ * <p>A connection can hold up to the maximum frame size indefinitely, so a few connections that
+ * stall near the end of a large frame could exhaust memory. When the shared limit is exceeded, the
+ * connection that holds the most memory is closed. Well-behaved clients hold little memory, and
+ * only briefly.
  */
 public final class UnfinishedFrames {
   private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
-  /** Whether a connection has been chosen, and has not heard of it yet. */
+  /** Whether a connection has been selected for closing and its limit check has not run yet. */
   private final AtomicBoolean choosing = new AtomicBoolean();
 
   /**
-   * @param maxBytes more than this closes connections
+   * Creates a limit to share between connections.
+   *
+   * @param maxBytes the total size of partial frames above which connections are closed
    */
   public UnfinishedFrames(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /** Frames without a common bound. */
+  /** Returns an instance with no limit. */
   public static UnfinishedFrames unbounded() {
     return new UnfinishedFrames(Long.MAX_VALUE);
   }
 
-  /** How many bytes are held. */
+  /** Returns the memory that all partial frames currently use, in bytes. */
   public long bytes() {
     return bytes.get();
   }
@@ -48,7 +50,10 @@ public final class UnfinishedFrames {
     decoders.remove(decoder);
   }
 
-  /** The buffer of a frame has grown by so many bytes, or has been let go of. */
+  /**
+   * Records a change in the size of a partial frame's buffer (negative when it is released). If the
+   * limit is exceeded, schedules a check on the connection that holds the most memory.
+   */
   void add(int more) {
     if (bytes.addAndGet(more) > maxBytes && more > 0 && choosing.compareAndSet(false, true)) {
       KafkaFrameDecoder largest = null;
@@ -64,16 +69,17 @@ public final class UnfinishedFrames {
   }
 
   /**
-   * What the chosen connection asks on its event loop: the frame may have ended meanwhile.
+   * Checks the limit again on the selected connection's event loop, since its frame may have
+   * completed in the meantime.
    *
-   * @throws DecodeException if it must go
+   * @throws DecodeException if the connection must be closed
    */
   void check(int heldBytes) {
     choosing.set(false);
     long all = bytes.get();
     if (all > maxBytes && heldBytes > 0) {
       throw new DecodeException(
-          "unfinished frames of all connections: %d bytes (expected: <= %d), of this one: %d"
+          "Memory limit for partially received frames exceeded: all connections hold %d bytes (limit %d), this connection holds %d"
               .formatted(all, maxBytes, heldBytes));
     }
   }

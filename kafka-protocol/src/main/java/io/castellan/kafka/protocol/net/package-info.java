@@ -1,10 +1,9 @@
 /**
- * Frames on a Netty channel: each is its length in four bytes and then as many bytes.
+ * Kafka's framing for Netty channels: each frame is a four-byte length followed by that many bytes.
  *
- * <p>What looks wrong and is right: the decoder gathers a frame that came in pieces by copying it,
- * once, instead of chaining the pieces. Whoever checks the records of such a frame reads every byte
- * of it, and does that several times as fast in one piece; frames that came whole, which most do,
- * are slices of what was received.
+ * <p>When a frame spans several reads, the decoder copies it into one buffer instead of building a
+ * composite buffer. Record validation reads every byte and is much faster on contiguous memory.
+ * Most frames arrive in a single read and are passed on as slices, without a copy.
  */
 @NullMarked
 package io.castellan.kafka.protocol.net;

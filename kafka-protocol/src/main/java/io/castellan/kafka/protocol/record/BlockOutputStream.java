@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
 
-/** Gathers what is written into blocks of one size, which a codec then compresses one by one. */
+/** Buffers output into fixed-size blocks, which a subclass compresses one at a time. */
 abstract class BlockOutputStream extends OutputStream {
   private final byte[] block;
   private int filled;
@@ -14,10 +14,12 @@ abstract class BlockOutputStream extends OutputStream {
     block = new byte[blockBytes];
   }
 
-  /** Compresses the first {@code length} bytes of a block; at least one. */
+  /**
+   * Compresses and writes the first {@code length} bytes of a block; {@code length} is at least 1.
+   */
   abstract void writeBlock(byte[] bytes, int length) throws IOException;
 
-  /** Ends the frame, after the last block. */
+  /** Writes the end of the frame, after the last block. */
   abstract void writeEnd() throws IOException;
 
   @Override

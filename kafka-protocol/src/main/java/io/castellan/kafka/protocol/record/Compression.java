@@ -10,19 +10,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codecs of a batch's body. Their ids are bits 0 to 2 of the attributes, their names the values
- * of {@code compression.type}.
+ * The compression codecs for record batches. A codec's id is stored in bits 0 to 2 of the batch
+ * attributes, and its name is a value of {@code compression.type}.
  *
- * <p>Touching this enum loads no codec: each one's class is named only where a stream is opened.
+ * <p>Initializing this enum loads no codec library; a codec's classes are loaded when its first
+ * stream is opened.
  */
 public enum Compression {
-  /** The body as it is. */
+  /** No compression. */
   NONE(0, "none"),
-  /** A gzip member (RFC 1952), or several one after another. */
+  /** One gzip member (RFC 1952), or several concatenated. */
   GZIP(1, "gzip"),
   /**
-   * Snappy blocks in the framing of snappy-java; a bare block, as other clients send it, is read
-   * too.
+   * Snappy blocks in snappy-java's framing. A single unframed block, which non-Java clients send,
+   * can also be read.
    */
   SNAPPY(2, "snappy"),
   /** An LZ4 frame of independent blocks. */
@@ -42,14 +43,14 @@ public enum Compression {
     this.codecName = codecName;
   }
 
-  /** The codec of an id, or null if there is none. */
+  /** Returns the codec with the given id, or null if the id is unknown. */
   public static @Nullable Compression ofId(int id) {
     return id >= 0 && id < BY_ID.length ? BY_ID[id] : null;
   }
 
   /**
-   * The codec of a name in a configuration, or null if there is none; {@code uncompressed} is
-   * another word for none.
+   * Returns the codec with the given config name, or null if the name is unknown. {@code
+   * uncompressed} is an alias for {@code none}.
    */
   public static @Nullable Compression ofName(String name) {
     if (name.equals("uncompressed")) {
@@ -64,9 +65,10 @@ public enum Compression {
   }
 
   /**
-   * Sets what runs before each stream of {@link #SNAPPY} or {@link #ZSTD} is opened, so that an
-   * application can load their native libraries itself. What it throws reaches the caller of {@code
-   * newInputStream} or {@code newOutputStream}. By default each library loads itself.
+   * Sets a hook that runs before each {@link #SNAPPY} or {@link #ZSTD} stream is opened, so that an
+   * application can load the native libraries itself. Exceptions from the hook propagate to the
+   * caller of {@code newInputStream} or {@code newOutputStream}. By default each library loads
+   * itself.
    */
   public static void setLibraryLoader(Consumer<Compression> loader) {
     libraryLoader = loader;
@@ -78,46 +80,45 @@ public enum Compression {
     }
   }
 
-  /** Ends the reading of a batch that may not have been read to its end. */
+  /** Closes a decompression stream that may not have been fully read, ignoring errors. */
   static void closeStream(@Nullable InputStream open) {
     if (open != null) {
       try {
         open.close();
       } catch (IOException e) {
-        // A stream over memory that is being dropped: whatever it still had to say is of no
-        // interest.
+        // The stream reads from memory and is being discarded, so the error does not matter.
         return;
       }
     }
   }
 
-  /** The id in the attributes: 0 to 4. */
+  /** Returns the codec id stored in the batch attributes, from 0 to 4. */
   public int id() {
     return id;
   }
 
-  /** The name in configurations. */
+  /** Returns the codec's name as used in {@code compression.type}. */
   public String codecName() {
     return codecName;
   }
 
   /**
-   * A stream of what a compressed region expands to. It holds a few blocks at a time, however much
-   * the region promises, and reads the region without moving the buffer's indices. Close it: some
-   * codecs keep native memory.
+   * Returns a stream that decompresses a region of a buffer without changing the buffer's indexes.
+   * The stream holds only a few blocks in memory, whatever size the data declares. It must be
+   * closed, because some codecs use native memory.
    *
-   * @param buffer holds the region
-   * @param index where it begins, an absolute index
-   * @param length its size in bytes
-   * @throws IOException if the region does not begin as this codec begins; reading throws it too
+   * @param index the absolute index at which the region starts
+   * @param length the size of the region in bytes
+   * @throws IOException if the region does not start with a valid header for this codec; reading
+   *     from the stream may also throw it
    */
   public InputStream newInputStream(ByteBuf buffer, int index, int length) throws IOException {
     return newInputStream(buffer, index, length, RecordBatch.MAGIC);
   }
 
   /**
-   * As {@link #newInputStream(ByteBuf, int, int)}, for a region inside an entry of any magic: LZ4
-   * frames in magic 0 have a checksum of their own kind (KAFKA-3160).
+   * Returns a decompression stream like {@link #newInputStream(ByteBuf, int, int)}, for an entry
+   * with the given magic. LZ4 frames in magic 0 use a nonstandard header checksum (KAFKA-3160).
    */
   public InputStream newInputStream(ByteBuf buffer, int index, int length, int magic)
       throws IOException {
@@ -133,26 +134,26 @@ public enum Compression {
   }
 
   /**
-   * A stream that appends to a buffer what is written to it, compressed as stock clients do at
-   * their default level. Closing it ends the frame.
+   * Returns a stream that compresses into a buffer at the default level of Apache Kafka's clients.
+   * Closing the stream ends the frame.
    */
   public OutputStream newOutputStream(ByteBuf out) throws IOException {
     return newOutputStream(out, defaultLevel());
   }
 
   /**
-   * A stream that appends to a buffer what is written to it, compressed. Closing it ends the frame.
+   * Returns a stream that compresses into a buffer. Closing the stream ends the frame.
    *
-   * @param level as the keys {@code compression.<codec>.level} mean it (KIP-390): gzip -1 or 1 to
-   *     9, lz4 1 to 17, zstd -131072 to 22; the other codecs have none
+   * @param level the level, as in {@code compression.<codec>.level} (KIP-390): -1 or 1 to 9 for
+   *     gzip, 1 to 17 for lz4, -131072 to 22 for zstd; ignored by the other codecs
    */
   public OutputStream newOutputStream(ByteBuf out, int level) throws IOException {
     return newOutputStream(out, level, RecordBatch.MAGIC);
   }
 
   /**
-   * As {@link #newOutputStream(ByteBuf, int)}, for the body of an entry of any magic: LZ4 frames in
-   * magic 0 have a checksum of their own kind (KAFKA-3160).
+   * Returns a compression stream like {@link #newOutputStream(ByteBuf, int)}, for an entry with the
+   * given magic. LZ4 frames in magic 0 use a nonstandard header checksum (KAFKA-3160).
    */
   public OutputStream newOutputStream(ByteBuf out, int level, int magic) throws IOException {
     loadLibrary();
@@ -166,7 +167,10 @@ public enum Compression {
     };
   }
 
-  /** The level that a producer uses unless told otherwise; 0 where the codec has none. */
+  /**
+   * Returns the producer's default compression level for this codec, or 0 if the codec has no
+   * levels.
+   */
   public int defaultLevel() {
     return switch (this) {
       case NONE, SNAPPY -> 0;

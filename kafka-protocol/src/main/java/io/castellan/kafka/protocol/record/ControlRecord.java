@@ -4,36 +4,37 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one record of a control batch: the marker that ends a transaction in a partition (KIP-98).
+ * The single record of a control batch, such as the marker that ends a transaction in a partition
+ * (KIP-98).
  *
- * <p>Key: {@code version int16 = 0, type int16}. Value of a transaction marker: {@code version
- * int16 = 0, coordinatorEpoch int32}; later versions of either may append fields.
+ * <p>The key is {@code version int16 = 0, type int16}. The value of a transaction marker is {@code
+ * version int16 = 0, coordinatorEpoch int32}. Later versions of either may append fields.
  *
- * @param type what the record is
- * @param coordinatorEpoch the epoch of the transaction coordinator that sent the marker; -1 for
- *     records that are no transaction markers
+ * @param coordinatorEpoch the epoch of the transaction coordinator that sent the marker, or -1 if
+ *     the record is not a transaction marker
  */
 public record ControlRecord(Type type, int coordinatorEpoch) {
-  /** What a control record is. Consumers ignore those that they do not know. */
+  /** The control record type. Consumers ignore unknown types. */
   public enum Type {
-    /** The transaction is aborted. */
+    /** The marker of an aborted transaction. */
     ABORT,
-    /** The transaction is committed. */
+    /** The marker of a committed transaction. */
     COMMIT,
-    /** One of the records of a KRaft metadata log, or one from the future. */
+    /** A KRaft metadata log control record, or an unknown type. */
     OTHER
   }
 
   private static final int KEY_BYTES = 4;
   private static final int VALUE_BYTES = 6;
 
-  /** Far more than any control record has. */
+  /** A size limit far above that of any valid control record. */
   private static final int MAX_RECORD_BYTES = 1 << 20;
 
   /**
-   * Reads the record of a control batch, as a reader of whole records stands on it.
+   * Parses a control record from a record that was read with {@code Depth.WHOLE}.
    *
-   * @throws InvalidRecordException if the key or a marker's value is missing or short
+   * @throws InvalidRecordException if the key, or the value of a transaction marker, is missing or
+   *     too short
    */
   public static ControlRecord of(Record record) throws InvalidRecordException {
     ByteBuf key = required(record.key(), KEY_BYTES, "key", record);
@@ -46,10 +47,10 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
   }
 
   /**
-   * Reads the record of a control batch, which must lie in its buffer as a whole.
+   * Parses the record of a control batch, which must be fully contained in its buffer.
    *
-   * @return null if compaction has taken the record
-   * @throws InvalidRecordException if its first record is no control record
+   * @return the control record, or null if compaction has removed it
+   * @throws InvalidRecordException if the first record is not a valid control record
    */
   public static @Nullable ControlRecord of(RecordBatch batch) throws InvalidRecordException {
     if (batch.recordsCount() == 0) {
@@ -75,7 +76,7 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
     if (bytes == null || bytes.readableBytes() < size) {
       throw InvalidRecordException.invalid(
           record.offset(),
-          "control record "
+          "Invalid control record "
               + what
               + " size: "
               + (bytes == null ? -1 : bytes.readableBytes())
@@ -85,7 +86,7 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
     }
     if (bytes.getShort(bytes.readerIndex()) < 0) {
       throw InvalidRecordException.invalid(
-          record.offset(), "control record " + what + " version below 0");
+          record.offset(), "Control record " + what + " has a negative version");
     }
     return bytes;
   }
@@ -95,7 +96,9 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
         switch (type) {
           case ABORT -> 0;
           case COMMIT -> 1;
-          case OTHER -> throw new IllegalStateException("only transaction markers are written");
+          case OTHER ->
+              throw new IllegalStateException(
+                  "Only COMMIT and ABORT control records can be written");
         };
     return new byte[] {0, 0, 0, code};
   }

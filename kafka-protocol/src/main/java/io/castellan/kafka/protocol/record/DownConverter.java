@@ -4,24 +4,24 @@ import io.netty.buffer.ByteBuf;
 import java.io.Closeable;
 
 /**
- * Rewrites entries of a log for clients that know only an older format: those before 0.11, and
- * before 0.10.
+ * Down-converts log entries to magic 1 for clients older than Kafka 0.11, or to magic 0 for clients
+ * older than 0.10.
  *
- * <p>A plain batch becomes one message for each record from the wanted offset on, a compressed one
- * a wrapper in the same codec around all of its records. Headers, producers and what marks the end
- * of a transaction have no place in the old formats and are left away. An entry that is old enough
- * stays as it is.
+ * <p>An uncompressed batch becomes one message per record, starting at the fetch offset. A
+ * compressed batch becomes one wrapper message that contains all of its records and uses the same
+ * codec. Headers, producer state and transaction markers do not exist in the old formats and are
+ * dropped. An entry that is already in the target format or an older one is copied unchanged.
  *
- * <p>Reusable for one entry after another; not for two threads.
+ * <p>Reusable across entries. Not thread-safe.
  */
 public final class DownConverter implements Closeable {
-  /** What has become of an entry. */
+  /** The result of converting one entry. */
   public enum Outcome {
-    /** It was appended to the buffer in the older format. */
+    /** The entry was appended to the buffer in a format that the client supports. */
     CONVERTED,
-    /** It holds nothing that the client could be given. */
+    /** The entry has no records to return to the client. */
     NOTHING,
-    /** Its codec, zstd, exists in no older format. */
+    /** The entry is compressed with zstd, which the old formats do not support. */
     UNKNOWN_CODEC
   }
 
@@ -30,11 +30,11 @@ public final class DownConverter implements Closeable {
   private final EntryReader reader;
 
   /**
-   * A converter.
+   * Creates a converter for one fetch.
    *
-   * @param magic the newest format that the client knows: 0 or 1
-   * @param fromOffset the offset that the client asked for
-   * @param maxRecordBytes the largest record, expanded, that is held in memory
+   * @param magic the newest format that the client supports: 0 or 1
+   * @param fromOffset the client's fetch offset
+   * @param maxRecordBytes the maximum decompressed size of a record
    */
   public DownConverter(int magic, long fromOffset, int maxRecordBytes) {
     this.magic = magic;
@@ -43,10 +43,10 @@ public final class DownConverter implements Closeable {
   }
 
   /**
-   * Appends an entry to a buffer, in the older format.
+   * Down-converts an entry and appends it to a buffer.
    *
-   * @param entry an iteration that stands on it
-   * @throws InvalidRecordException if it cannot be read; nothing was appended
+   * @param entry an iterator positioned at the entry
+   * @throws InvalidRecordException if the entry cannot be read, in which case nothing is appended
    */
   public Outcome convert(Records entry, ByteBuf out) throws InvalidRecordException {
     if (entry.magic() <= magic) {
@@ -62,7 +62,7 @@ public final class DownConverter implements Closeable {
       return Outcome.UNKNOWN_CODEC;
     }
     if (codec == null) {
-      throw InvalidRecordException.invalid(entry.index(), "compression codec of no known id");
+      throw InvalidRecordException.invalid(entry.index(), "Unknown compression codec id");
     }
     TimestampType type = legacy ? entry.legacy().timestampType() : entry.batch().timestampType();
     LegacySetBuilder builder = new LegacySetBuilder(out, magic, codec, type, entry.maxTimestamp());

@@ -3,8 +3,8 @@ package io.castellan.kafka.protocol.record;
 import java.io.Closeable;
 
 /**
- * Opens entries of a log of any magic, and reads them record by record: a {@link RecordReader} for
- * batches of magic 2, a {@link LegacyReader} for what is older, behind one face.
+ * Reads the records of log entries of any magic, using a {@link RecordReader} for magic 2 batches
+ * and a {@link LegacyReader} for older messages.
  *
  * <pre>{@code
  * try (EntryReader reader = new EntryReader(maxRecordBytes)) {
@@ -14,7 +14,7 @@ import java.io.Closeable;
  * }
  * }</pre>
  *
- * <p>Reusable, not for two threads. Close it: codecs keep native memory.
+ * <p>Reusable, but not thread-safe. It must be closed, because codecs use native memory.
  */
 public final class EntryReader implements Closeable {
   private final RecordReader batches;
@@ -22,9 +22,9 @@ public final class EntryReader implements Closeable {
   private boolean legacy;
 
   /**
-   * A reader of whole records.
+   * Creates a reader that exposes keys, values and headers.
    *
-   * @param maxRecordBytes the largest record, expanded, that it will hold in memory
+   * @param maxRecordBytes the maximum decompressed size of a record
    */
   public EntryReader(int maxRecordBytes) {
     batches = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes);
@@ -32,7 +32,7 @@ public final class EntryReader implements Closeable {
   }
 
   /**
-   * Starts at the first record of the entry that an iteration has moved to.
+   * Positions the reader before the first record of the iterator's current entry.
    *
    * @throws InvalidRecordException if the entry cannot be opened
    */
@@ -47,16 +47,16 @@ public final class EntryReader implements Closeable {
   }
 
   /**
-   * Moves to the next record.
+   * Advances to the next record.
    *
-   * @return false after the last one
-   * @throws InvalidRecordException at a record that breaks the format
+   * @return false if there are no more records
+   * @throws InvalidRecordException if the record is malformed
    */
   public boolean next() throws InvalidRecordException {
     return legacy ? messages.next() : batches.next();
   }
 
-  /** The record that {@link #next} has moved to: a view, valid until the next move. */
+  /** Returns a view of the current record, valid until the next call to {@link #next}. */
   public Record record() {
     return legacy ? messages.record() : batches.record();
   }

@@ -1,29 +1,34 @@
 package io.castellan.kafka.protocol.record;
 
 /**
- * How much of what is compressed may be held in memory in one piece, expanded. Some kilobytes from
- * any producer may expand to gigabytes, and a heap that overflows ends the process: again after
- * every start, if they are in a log by then. So the limits are shares of the heap.
+ * Limits on the size of decompressed data that is held in memory in one piece. A few kilobytes from
+ * any producer can decompress to gigabytes. Running out of heap stops the process, and would do so
+ * again after every restart once the data is in a log. The limits are therefore fractions of the
+ * maximum heap size.
  */
 public final class Expansion {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
   /**
-   * The most for anything, in bytes: for a block of snappy, and for a record that is read to
-   * compact or search a log, or to load a coordinator. A window grows by doubling, which must not
-   * overflow.
+   * The overall limit in bytes. It applies to a snappy block, and to a record that is read to
+   * compact or search a log or to load a coordinator. It is capped at 1 GiB so that doubling a read
+   * window cannot overflow.
    */
   public static final int MAX_BYTES = (int) Math.min(HEAP_BYTES / 8, 1 << 30);
 
-  /** Every storage lane and every reader may hold a record for a request, and copies of it. */
+  /**
+   * A lower limit for request handling, where every storage lane and reader thread may hold a
+   * record, and copies of it, at the same time.
+   */
   private static final int MAX_REQUEST_BYTES = (int) Math.min(HEAP_BYTES / 32, MAX_BYTES);
 
   private Expansion() {}
 
   /**
-   * The largest record, in bytes, that is expanded for a request.
+   * Returns the maximum decompressed size, in bytes, of a record that is read to serve a request.
    *
-   * @param storedBytes what its batch takes as it is; a record that is no larger is no bomb
+   * @param storedBytes the stored size of the record's batch; a record no larger than its batch is
+   *     not a decompression bomb
    */
   public static int maxForRequest(int storedBytes) {
     return Math.max(MAX_REQUEST_BYTES, Math.min(storedBytes, MAX_BYTES));

@@ -7,12 +7,12 @@ import java.io.OutputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** Gzip, by the JDK. */
+/** Gzip compression and decompression, using the JDK's streams. */
 final class GzipCodec {
-  /** What the inflater takes at a time. */
+  /** The size of the gzip streams' internal buffer. */
   private static final int IN_BYTES = 8 * 1024;
 
-  /** Records come in dribbles; the deflater is worth calling for more than a few bytes. */
+  /** Buffers small record writes so that the deflater is called with larger chunks. */
   private static final int OUT_BYTES = 16 * 1024;
 
   private GzipCodec() {}

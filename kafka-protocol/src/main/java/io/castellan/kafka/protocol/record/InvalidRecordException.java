@@ -1,19 +1,22 @@
 package io.castellan.kafka.protocol.record;
 
-/** Bytes that were to be records and are not. Names the place and what stands there. */
+/**
+ * Thrown when record data is corrupt or violates the record format. The message gives the position
+ * and the invalid value.
+ */
 public final class InvalidRecordException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Which of the two answers of the protocol a producer gets for such bytes. */
+  /** Determines the error code that a producer receives for the invalid data. */
   public enum Kind {
     /**
-     * The bytes are damaged: a size that cannot be, a wrong checksum. {@code CORRUPT_MESSAGE} (2),
-     * worth another try.
+     * The data is corrupt, for example an impossible size or a checksum mismatch. Maps to {@code
+     * CORRUPT_MESSAGE} (2), which is retriable.
      */
     CORRUPT,
     /**
-     * The bytes are what was sent, and break a rule of the format. {@code INVALID_RECORD} (87),
-     * final.
+     * The data is intact but violates the format. Maps to {@code INVALID_RECORD} (87), which is not
+     * retriable.
      */
     INVALID
   }
@@ -22,12 +25,10 @@ public final class InvalidRecordException extends Exception {
   private final long position;
 
   /**
-   * An exception for the bytes at a position.
+   * Creates an exception for invalid data at a position.
    *
-   * @param kind which answer it deserves
-   * @param position where the entry or record in question begins: an index of the buffer being
-   *     read, or a position in the file
-   * @param message what is wrong, as {@code what: value (expected: …)}
+   * @param position the start of the entry or record, as a buffer index or a file position
+   * @param message the problem, in the form {@code what: value (expected: …)}
    */
   public InvalidRecordException(Kind kind, long position, String message) {
     super(message + " at position " + position);
@@ -35,21 +36,19 @@ public final class InvalidRecordException extends Exception {
     this.position = position;
   }
 
-  /** An exception for a body that its codec cannot read. */
+  /** Creates an exception for data that cannot be decompressed. */
   InvalidRecordException(long position, String message, Throwable cause) {
     super(message + " at position " + position + ": " + cause.getMessage(), cause);
     this.kind = Kind.CORRUPT;
     this.position = position;
   }
 
-  /** Whether the bytes are damaged or merely wrong. */
+  /** Returns whether the data is corrupt, or intact but invalid. */
   public Kind kind() {
     return kind;
   }
 
-  /**
-   * Where the entry or record begins: an index of the buffer being read, or a position in the file.
-   */
+  /** Returns the start of the entry or record, as a buffer index or a file position. */
   public long position() {
     return position;
   }

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view over one entry of magic 0 or 1, as brokers before 0.11 wrote them: a message, or a wrapper
- * around a compressed set.
+ * A view of one magic 0 or magic 1 log entry, as written before Kafka 0.11: either a single message
+ * or a wrapper message that contains a compressed message set.
  *
  * <pre>
  *  0 offset int64 (of the last message inside)   12 crc uint32 (CRC-32 over what follows)
@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
  *    magic 1 only: 18 timestamp int64            then key and value, each int32 length (-1 null) and bytes
  * </pre>
  *
- * <p>Enough to step over them, to check them and to find them by offset and time: that is all that
- * recovery and a Fetch of version 4 and later need, which hands stored messages out as they are. A
- * {@link LegacyReader} opens them, a {@link LegacySetBuilder} writes them.
+ * <p>This view supports iteration, validation, and lookup by offset and timestamp. That is enough
+ * for log recovery and for Fetch version 4 and later, which returns stored messages unchanged.
+ * {@link LegacyReader} reads the inner messages and {@link LegacySetBuilder} writes them.
  */
 public final class LegacyMessages {
   /**
-   * The smallest message of magic 0, without offset and size: checksum, magic, attributes, two
-   * lengths.
+   * The minimum size of a magic 0 message, excluding offset and size: checksum, magic, attributes
+   * and two lengths.
    */
   public static final int MIN_MESSAGE_SIZE = 14;
 
-  /** The smallest message of magic 1. */
+  /** The minimum size of a magic 1 message, excluding offset and size. */
   public static final int MIN_MESSAGE_SIZE_V1 = 22;
 
   static final int CRC_OFFSET = 12;
@@ -36,50 +36,52 @@ public final class LegacyMessages {
   private @Nullable ByteBuf buf;
   private int start;
 
-  /** Moves the view to an entry that begins at an absolute index. */
+  /** Points this view at the entry that starts at the given absolute index. */
   public LegacyMessages wrap(ByteBuf buffer, int index) {
     buf = buffer;
     start = index;
     return this;
   }
 
-  /** Where the entry begins, as an absolute index of the buffer. */
+  /** Returns the absolute buffer index at which the entry starts. */
   public int index() {
     return start;
   }
 
-  /** The offset of the message, or of the last message in the set. */
+  /** Returns the offset of the message or, for a wrapper, of its last inner message. */
   public long offset() {
     return buffer().getLong(start);
   }
 
-  /** The whole entry in bytes, with offset and size. */
+  /** Returns the size of the entry, including the offset and size fields. */
   public int sizeInBytes() {
     return buffer().getInt(start + RecordBatch.LENGTH_OFFSET) + RecordBatch.LOG_OVERHEAD;
   }
 
-  /** 0 or 1. */
+  /** Returns the format version, 0 or 1. */
   public byte magic() {
     return buffer().getByte(start + RecordBatch.MAGIC_OFFSET);
   }
 
   /**
-   * The codec of the set inside, {@link Compression#NONE} for a plain message, null if the bits
-   * name none.
+   * Returns the wrapper's codec, {@link Compression#NONE} for an uncompressed message, or null if
+   * the codec id is invalid for this format.
    */
   public @Nullable Compression compression() {
     Compression codec =
         Compression.ofId(buffer().getByte(start + ATTRIBUTES_OFFSET) & RecordBatch.CODEC_MASK);
-    // zstd came after magic 2 and exists nowhere else (KIP-110).
+    // zstd is supported only with magic 2 (KIP-110).
     return codec == Compression.ZSTD ? null : codec;
   }
 
-  /** Whether it is a wrapper around a compressed set. */
+  /** Returns whether the entry is a wrapper that contains a compressed message set. */
   public boolean isCompressed() {
     return (buffer().getByte(start + ATTRIBUTES_OFFSET) & RecordBatch.CODEC_MASK) != 0;
   }
 
-  /** What the timestamp means; magic 0 has none, and counts as {@code CreateTime}. */
+  /**
+   * Returns the timestamp type. Magic 0 has no timestamps and is reported as {@code CreateTime}.
+   */
   public TimestampType timestampType() {
     return magic() > 0
             && (buffer().getByte(start + ATTRIBUTES_OFFSET) & RecordBatch.TIMESTAMP_TYPE_BIT) != 0
@@ -87,22 +89,25 @@ public final class LegacyMessages {
         : TimestampType.CREATE_TIME;
   }
 
-  /** The size of the key in bytes; -1 if there is none. */
+  /** Returns the key size in bytes, or -1 if the key is null. */
   public int keySize() {
     return buffer().getInt(keyLengthIndex());
   }
 
-  /** Where the key begins, an absolute index. */
+  /** Returns the absolute buffer index of the key. */
   int keyIndex() {
     return keyLengthIndex() + 4;
   }
 
-  /** The size of the value in bytes, the compressed set's of a wrapper; -1 if it is null. */
+  /**
+   * Returns the value size in bytes, or -1 if the value is null. A wrapper's value is the
+   * compressed message set.
+   */
   public int valueSize() {
     return buffer().getInt(valueLengthIndex());
   }
 
-  /** Where the value begins, an absolute index. */
+  /** Returns the absolute buffer index of the value. */
   int valueIndex() {
     return valueLengthIndex() + 4;
   }
@@ -115,15 +120,18 @@ public final class LegacyMessages {
     return keyIndex() + Math.max(keySize(), 0);
   }
 
-  /** The timestamp in ms, the largest one of a set; -1 if none, as always in magic 0. */
+  /**
+   * Returns the timestamp in milliseconds (for a wrapper, the largest inner timestamp), or -1 if
+   * there is none. Always -1 for magic 0.
+   */
   public long timestamp() {
     return magic() == 0 ? RecordBatch.NO_TIMESTAMP : buffer().getLong(start + TIMESTAMP_OFFSET);
   }
 
   /**
-   * Checks the checksum, and that key and value fill the entry exactly.
+   * Verifies the checksum, and that the key and value fill the entry exactly.
    *
-   * @throws InvalidRecordException of the corrupt kind
+   * @throws InvalidRecordException with kind {@code CORRUPT} if either check fails
    */
   public void ensureValid() throws InvalidRecordException {
     ByteBuf b = buffer();
@@ -131,7 +139,7 @@ public final class LegacyMessages {
     if (sizeInBytes() < Records.smallestEntry(magic())) {
       throw InvalidRecordException.corrupt(
           start,
-          "message size: "
+          "Invalid message size: "
               + sizeInBytes()
               + " (expected: >= "
               + Records.smallestEntry(magic())
@@ -143,13 +151,13 @@ public final class LegacyMessages {
       throw InvalidRecordException.corrupt(
           start,
           String.format(
-              "message CRC-32: %08x (expected: %08x as computed, offset %d)",
+              "Message CRC-32 mismatch: stored %08x, computed %08x, offset %d",
               stored, computed, offset()));
     }
     ensureShape();
   }
 
-  /** Checks that key and value fill the entry exactly. */
+  /** Verifies that the key and value fill the entry exactly. */
   void ensureShape() throws InvalidRecordException {
     ByteBuf b = buffer();
     int end = start + sizeInBytes();
@@ -157,27 +165,33 @@ public final class LegacyMessages {
     int afterValue = skipBytes(b, afterKey, end, "value");
     if (afterValue != end) {
       throw InvalidRecordException.corrupt(
-          start, "message bytes after the value: " + (end - afterValue) + " (expected: 0)");
+          start, "Message has " + (end - afterValue) + " unexpected bytes after its value");
     }
   }
 
   private int skipBytes(ByteBuf b, int index, int end, String what) throws InvalidRecordException {
     if (end - index < 4) {
-      throw InvalidRecordException.corrupt(start, "message cut short before its " + what);
+      throw InvalidRecordException.corrupt(start, "Message is truncated before its " + what);
     }
     int length = b.getInt(index);
     if (length < -1 || length > end - index - 4) {
       throw InvalidRecordException.corrupt(
-          start, what + " length: " + length + " (expected: -1 to " + (end - index - 4) + ")");
+          start,
+          "Invalid "
+              + what
+              + " length: "
+              + length
+              + " (expected: -1 to "
+              + (end - index - 4)
+              + ")");
     }
     return index + 4 + Math.max(length, 0);
   }
 
-  /** The buffer that it looks at. */
   ByteBuf buffer() {
     ByteBuf b = buf;
     if (b == null) {
-      throw new IllegalStateException("message view not wrapped");
+      throw new IllegalStateException("LegacyMessages has no buffer; call wrap() first");
     }
     return b;
   }

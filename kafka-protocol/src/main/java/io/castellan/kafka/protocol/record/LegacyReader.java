@@ -9,19 +9,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens an entry of magic 0 or 1 and reads it record by record: the message that it is, or the
- * messages of the set that it wraps.
+ * Reads the records of a magic 0 or magic 1 entry: either the single message, or the inner messages
+ * of a compressed wrapper.
  *
- * <p>A wrapper carries the offset of its last message. The messages inside carry their own offsets
- * in magic 0 and relative ones in magic 1 (KIP-31), so that the first one's is known only when the
- * last one has been seen: a wrapper of magic 1 is expanded twice, in exchange for a memory of one
- * message instead of all.
+ * <p>A wrapper's offset is that of its last inner message. Inner offsets are absolute in magic 0
+ * and relative in magic 1 (KIP-31), where the first absolute offset is known only after the last
+ * message has been read. A magic 1 wrapper is therefore decompressed twice, so that only one
+ * message needs to be in memory at a time.
  *
- * <p>What stock's reader tolerates is tolerated, since old producers have left it in logs: a
- * wrapper whose offset is 0 whatever it holds (librdkafka), messages of another magic than their
- * wrapper, and a last message that is cut short, which counts as not there.
+ * <p>Like Apache Kafka, this reader tolerates irregularities that old producers left in logs: a
+ * wrapper offset of 0 regardless of the contents (librdkafka), inner messages whose magic differs
+ * from the wrapper's, and a truncated last message, which is ignored.
  *
- * <p>Reusable for one entry after another; not for two threads.
+ * <p>Reusable across entries. Not thread-safe.
  */
 public final class LegacyReader implements Closeable {
   private static final int FIRST_BYTES = 4 * 1024;
@@ -43,10 +43,9 @@ public final class LegacyReader implements Closeable {
   private boolean ended = true;
 
   /**
-   * A reader.
+   * Creates a reader.
    *
-   * @param maxRecordBytes the largest message inside a wrapper, expanded, that it will hold in
-   *     memory
+   * @param maxRecordBytes the maximum decompressed size of an inner message
    */
   public LegacyReader(int maxRecordBytes) {
     this(maxRecordBytes, RecordReader.MAX_BODY_BYTES);
@@ -58,10 +57,11 @@ public final class LegacyReader implements Closeable {
   }
 
   /**
-   * Starts at the first record of an entry, whose size must be known to fit its buffer.
+   * Positions the reader before the first record of an entry. The caller must have checked that the
+   * entry fits in its buffer.
    *
-   * @throws InvalidRecordException if the entry is damaged, is no wrapper that can be, or has a
-   *     body that its codec cannot begin to read
+   * @throws InvalidRecordException if the entry is corrupt, is an invalid wrapper, or has an
+   *     invalid compression header
    */
   public LegacyReader open(LegacyMessages entry) throws InvalidRecordException {
     close();
@@ -71,7 +71,8 @@ public final class LegacyReader implements Closeable {
     ended = false;
     Compression codec = wrapper.compression();
     if (codec == null) {
-      throw invalid("compression codec: none of magic " + wrapper.magic() + " (expected: 0 to 3)");
+      throw invalid(
+          "Invalid compression codec id for magic " + wrapper.magic() + " (expected: 0 to 3)");
     }
     wrapped = codec != Compression.NONE;
     if (wrapped) {
@@ -82,13 +83,18 @@ public final class LegacyReader implements Closeable {
 
   private void openSet(Compression codec) throws InvalidRecordException {
     if (wrapper.valueSize() < 0) {
-      throw invalid("wrapper without a value (expected: a compressed set)");
+      throw invalid("Compressed wrapper message has a null value");
     }
     innerBase = 0;
     if (wrapper.magic() > 0 && wrapper.offset() != 0) {
       long last = lastInnerOffset(codec);
       if (wrapper.offset() < last) {
-        throw invalid("wrapper offset: " + wrapper.offset() + " (expected: 0 or >= " + last + ")");
+        throw invalid(
+            "Invalid wrapper message offset: "
+                + wrapper.offset()
+                + " (expected: 0 or >= "
+                + last
+                + ")");
       }
       innerBase = wrapper.offset() - last;
     }
@@ -117,11 +123,10 @@ public final class LegacyReader implements Closeable {
   }
 
   /**
-   * Moves to the next record.
+   * Advances to the next record.
    *
-   * @return false after the last one
-   * @throws InvalidRecordException at a message that breaks the format; the reader is of no further
-   *     use for this entry
+   * @return false if there are no more records
+   * @throws InvalidRecordException if a message is malformed; the rest of the entry cannot be read
    */
   public boolean next() throws InvalidRecordException {
     if (ended) {
@@ -135,13 +140,14 @@ public final class LegacyReader implements Closeable {
     if (!readMessage()) {
       ended = true;
       if (ordinal == 0) {
-        throw invalid("wrapper around no message (expected: one at least)");
+        throw invalid("Compressed wrapper message has no inner messages");
       }
       return false;
     }
     message.ensureValid();
     if (message.isCompressed()) {
-      throw invalid("message " + ordinal + " inside a wrapper is compressed (expected: plain)");
+      throw invalid(
+          "Inner message " + ordinal + " is compressed (nested compression is not allowed)");
     }
     boolean appendTime =
         message.magic() > 0 && wrapper.timestampType() == TimestampType.LOG_APPEND_TIME;
@@ -153,12 +159,18 @@ public final class LegacyReader implements Closeable {
     return true;
   }
 
-  /** The record that {@link #next} has moved to: always the same view; it has no headers. */
+  /**
+   * Returns a view of the current record, which has no headers. The same instance is reused for
+   * every record.
+   */
   public Record record() {
     return record;
   }
 
-  /** Lets go of the entry and its codec; the reader may be opened again. */
+  /**
+   * Closes the decompression stream and drops the reference to the entry. The reader can be opened
+   * again.
+   */
   @Override
   public void close() {
     closeStream();
@@ -190,7 +202,7 @@ public final class LegacyReader implements Closeable {
     record.headerCount = 0;
   }
 
-  /** Reads the next message of the set to the front of the window; false if there is none. */
+  /** Reads the next inner message into the start of the window. Returns false if there is none. */
   private boolean readMessage() throws InvalidRecordException {
     try {
       if (!read(0, RecordBatch.LOG_OVERHEAD)) {
@@ -200,7 +212,7 @@ public final class LegacyReader implements Closeable {
       if (size < LegacyMessages.MIN_MESSAGE_SIZE
           || size > maxRecordBytes - RecordBatch.LOG_OVERHEAD) {
         throw invalid(
-            "size of message "
+            "Invalid size of inner message "
                 + ordinal
                 + ": "
                 + size
@@ -214,18 +226,26 @@ public final class LegacyReader implements Closeable {
         return false;
       }
     } catch (IOException | RuntimeException e) {
-      // The codecs report damage with exceptions of several kinds; all of them mean the same here.
+      // Codecs report corrupt data with various exception types, which are all handled alike.
       throw undecodable(e);
     }
     message.wrap(window, 0);
     if (message.magic() != 0 && message.magic() != 1) {
-      throw invalid("magic of message " + ordinal + ": " + message.magic() + " (expected: 0 or 1)");
+      throw invalid(
+          "Invalid magic of inner message "
+              + ordinal
+              + ": "
+              + message.magic()
+              + " (expected: 0 or 1)");
     }
     message.ensureShape();
     return true;
   }
 
-  /** Fills the window from {@code at} on; it grows only by what the codec really delivers. */
+  /**
+   * Reads {@code count} bytes into the window at index {@code at}. The window grows only as the
+   * codec produces data.
+   */
   private boolean read(int at, int count) throws IOException, InvalidRecordException {
     InputStream from = in;
     int end = at;
@@ -240,7 +260,7 @@ public final class LegacyReader implements Closeable {
       end += got;
       expanded += got;
       if (expanded > maxBodyBytes) {
-        throw invalid("set expands to more than " + maxBodyBytes + " bytes");
+        throw invalid("Message set decompresses to more than " + maxBodyBytes + " bytes");
       }
     }
     return true;
@@ -260,7 +280,10 @@ public final class LegacyReader implements Closeable {
   private InvalidRecordException undecodable(Exception cause) {
     return new InvalidRecordException(
         wrapper.index(),
-        wrapper.compression() + " set with last offset " + wrapper.offset() + " does not decode",
+        wrapper.compression()
+            + " message set with last offset "
+            + wrapper.offset()
+            + " cannot be decompressed",
         cause);
   }
 }

@@ -7,12 +7,13 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records as a message set of magic 0 or 1, for clients before 0.11: one message after
- * another, or one wrapper around them all, compressed. Headers and all that concerns producers are
- * left away, since these formats have no place for them.
+ * Writes records as a magic 0 or magic 1 message set, for clients older than Kafka 0.11. The result
+ * is either a sequence of uncompressed messages or one compressed wrapper message. Headers and
+ * producer state do not exist in these formats and are dropped.
  *
- * <p>The set is appended to the writer index of the buffer given, which stays the caller's. For one
- * set; not for two threads. {@link #finish} or {@link #abandon} it.
+ * <p>The set is written at the writer index of the given buffer, which the caller still owns. A
+ * builder writes one set, is not thread-safe, and must end with {@link #finish} or {@link
+ * #abandon}.
  */
 public final class LegacySetBuilder {
   private static final int WRAPPER_V0 = RecordBatch.LOG_OVERHEAD + LegacyMessages.MIN_MESSAGE_SIZE;
@@ -33,19 +34,24 @@ public final class LegacySetBuilder {
   private int count;
 
   /**
-   * A builder at the writer index of a buffer.
+   * Creates a builder that writes at the buffer's writer index.
    *
    * @param magic 0 or 1
-   * @param codec of the wrapper, {@code NONE} for plain messages; never zstd, which these formats
-   *     do not know
-   * @param timestampType what the timestamps mean; of no effect in magic 0
-   * @param appendTimeMs the time of all messages if they have the leader's, else not used
+   * @param codec the wrapper's codec, or {@code NONE} for uncompressed messages; these formats do
+   *     not support zstd
+   * @param timestampType the timestamp type; ignored for magic 0
+   * @param appendTimeMs the timestamp of all messages if the type is LogAppendTime; otherwise
+   *     ignored
    */
   public LegacySetBuilder(
       ByteBuf out, int magic, Compression codec, TimestampType timestampType, long appendTimeMs) {
     if (magic < 0 || magic > 1 || codec == Compression.ZSTD) {
       throw new IllegalArgumentException(
-          "message set of magic " + magic + ", " + codec + " (expected: magic 0 or 1, not zstd)");
+          "Unsupported message set format: magic "
+              + magic
+              + ", "
+              + codec
+              + " (expected: magic 0 or 1, not zstd)");
     }
     this.out = out;
     this.start = out.writerIndex();
@@ -58,7 +64,7 @@ public final class LegacySetBuilder {
     }
   }
 
-  /** Appends a record, at its own offset; offsets must ascend. */
+  /** Appends a record, keeping its offset. Offsets must be increasing. */
   public LegacySetBuilder append(Record record) {
     if (count == 0) {
       firstOffset = record.offset();
@@ -72,8 +78,8 @@ public final class LegacySetBuilder {
       return this;
     }
     ByteBuf to = staging();
-    // KIP-31: offsets inside a wrapper of magic 1 are relative, so that the leader need not rewrite
-    // it.
+    // KIP-31: inner offsets are relative in magic 1, so that the leader does not need to recompress
+    // the set to assign offsets.
     write(to, magic == 0 ? record.offset() : record.offset() - firstOffset, timestamp, record);
     OutputStream into = compressor;
     try {
@@ -82,24 +88,22 @@ public final class LegacySetBuilder {
         to.clear();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing into memory", e);
+      throw new UncheckedIOException("Failed to compress message set", e);
     }
     return this;
   }
 
-  /** How many records there are so far. */
+  /** Returns the number of records appended so far. */
   public int count() {
     return count;
   }
 
-  /** The bytes of the set so far; for a compressed one what the codec has let go of. */
+  /** Returns the bytes written so far, excluding data that the compressor still buffers. */
   public int sizeInBytes() {
     return out.writerIndex() - start;
   }
 
-  /**
-   * Ends the set: the buffer holds it from where its writer index was; nothing without a record.
-   */
+  /** Completes the message set. If no record was appended, nothing is written. */
   public void finish() {
     if (count == 0) {
       abandon();
@@ -115,7 +119,7 @@ public final class LegacySetBuilder {
     }
   }
 
-  /** Gives the set up: the buffer is as it was before. */
+  /** Discards the message set and restores the buffer's writer index. */
   public void abandon() {
     closeCodec();
     out.writerIndex(start);
@@ -169,7 +173,7 @@ public final class LegacySetBuilder {
       try {
         compressor = codec.newOutputStream(out, codec.defaultLevel(), magic);
       } catch (IOException e) {
-        throw new UncheckedIOException("compressing into memory", e);
+        throw new UncheckedIOException("Failed to open the compression stream", e);
       }
       open = out.alloc().heapBuffer();
       staging = open;
@@ -183,7 +187,7 @@ public final class LegacySetBuilder {
         compressor.close();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing into memory", e);
+      throw new UncheckedIOException("Failed to close the compression stream", e);
     } finally {
       compressor = null;
       if (staging != null) {

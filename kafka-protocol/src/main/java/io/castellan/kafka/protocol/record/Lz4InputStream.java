@@ -15,10 +15,10 @@ import net.jpountz.xxhash.XXHash32;
  * magic 0x184D2204 (LE), FLG, BD, [content size int64], header checksum; blocks: size int32 (LE, top bit: stored), bytes, [checksum]; 0; [content checksum]
  * </pre>
  *
- * <p>The header's checksum is the second byte of the xxHash32 over the header without its magic.
- * The first Kafka clients hashed from four bytes too early (KAFKA-3160), so that in entries of
- * magic 0 it may be either and is not verified; elsewhere a wrong one is refused, since consumers
- * would refuse it. A content checksum is stepped over: the batch's CRC covers it as well.
+ * <p>The header checksum is the second byte of the xxHash32 of the header, excluding the frame
+ * magic. Early Kafka clients included the frame magic (KAFKA-3160), so the checksum is not verified
+ * in magic 0 entries. In later formats a wrong checksum is rejected, because consumers would reject
+ * it. The content checksum is skipped, because the batch CRC covers the same data.
  */
 final class Lz4InputStream extends InputStream {
   static final int MAGIC = 0x184D2204;
@@ -46,32 +46,34 @@ final class Lz4InputStream extends InputStream {
     this.buffer = buffer;
     this.until = index + length;
     if (length < 7) {
-      throw new IOException("LZ4 frame header cut short: " + length + " bytes (expected: >= 7)");
+      throw new IOException("LZ4 frame header is truncated: " + length + " bytes (expected: >= 7)");
     }
     int magic = buffer.getIntLE(index);
     if (magic != MAGIC) {
-      throw new IOException(String.format("LZ4 frame magic: %08x (expected: %08x)", magic, MAGIC));
+      throw new IOException(
+          String.format("Invalid LZ4 frame magic: %08x (expected: %08x)", magic, MAGIC));
     }
     int flags = buffer.getByte(index + 4) & 0xff;
     if ((flags & 0xc0) != VERSION_BITS) {
-      throw new IOException("LZ4 frame version: " + (flags >>> 6) + " (expected: 1)");
+      throw new IOException("Unsupported LZ4 frame version: " + (flags >>> 6) + " (expected: 1)");
     }
     if ((flags & INDEPENDENT_BIT) == 0) {
-      throw new IOException("LZ4 frame with dependent blocks (expected: independent blocks)");
+      throw new IOException("LZ4 frames with dependent blocks are not supported");
     }
     if ((flags & DICTIONARY_BIT) != 0) {
-      throw new IOException("LZ4 frame with a dictionary (expected: none)");
+      throw new IOException("LZ4 frames with a dictionary are not supported");
     }
     blockChecksums = (flags & BLOCK_CHECKSUM_BIT) != 0;
     int blockSize = (buffer.getByte(index + 5) >>> 4) & 0x7;
     if (blockSize < 4) {
-      throw new IOException("LZ4 frame block size code: " + blockSize + " (expected: 4 to 7)");
+      throw new IOException(
+          "Invalid LZ4 frame block size code: " + blockSize + " (expected: 4 to 7)");
     }
     maxBlockBytes = 1 << (8 + 2 * blockSize);
     int headerBytes = (flags & CONTENT_SIZE_BIT) != 0 ? 15 : 7;
     if (length < headerBytes) {
       throw new IOException(
-          "LZ4 frame header cut short: " + length + " bytes (expected: >= " + headerBytes + ")");
+          "LZ4 frame header is truncated: " + length + " bytes (expected: >= " + headerBytes + ")");
     }
     if (verifyHeader) {
       verifyHeader(index, headerBytes);
@@ -88,7 +90,7 @@ final class Lz4InputStream extends InputStream {
     if (computed != stored) {
       throw new IOException(
           String.format(
-              "LZ4 frame header checksum: %02x (expected: %02x as computed)", stored, computed));
+              "LZ4 frame header checksum mismatch: stored %02x, computed %02x", stored, computed));
     }
   }
 
@@ -124,7 +126,7 @@ final class Lz4InputStream extends InputStream {
 
   private void readBlock() throws IOException {
     if (until - index < 4) {
-      throw new IOException("LZ4 frame cut short before its end mark");
+      throw new IOException("LZ4 frame is truncated before its end mark");
     }
     int field = buffer.getIntLE(index);
     index += 4;
@@ -138,7 +140,7 @@ final class Lz4InputStream extends InputStream {
     int withChecksum = blockChecksums ? size + 4 : size;
     if (size > maxBlockBytes || withChecksum > until - index) {
       throw new IOException(
-          "LZ4 block size: "
+          "Invalid LZ4 block size: "
               + size
               + " (expected: <= "
               + Math.min(maxBlockBytes, until - index)
@@ -160,13 +162,13 @@ final class Lz4InputStream extends InputStream {
       return;
     }
     if (block.length < maxBlockBytes) {
-      // The densest sequence of the format turns one byte into 255.
+      // LZ4 expands each compressed byte to at most 255 bytes.
       block = new byte[(int) Math.min(maxBlockBytes, size * 255L + 64)];
     }
     try {
       blockEnd = decompressor.decompress(compressed, 0, size, block, 0, block.length);
     } catch (LZ4Exception e) {
-      throw new IOException("LZ4 block does not decode: " + e.getMessage(), e);
+      throw new IOException("Failed to decompress LZ4 block: " + e.getMessage(), e);
     }
   }
 
@@ -176,7 +178,8 @@ final class Lz4InputStream extends InputStream {
     int stored = buffer.getIntLE(index + size);
     if (computed != stored) {
       throw new IOException(
-          String.format("LZ4 block checksum: %08x (expected: %08x as computed)", stored, computed));
+          String.format(
+              "LZ4 block checksum mismatch: stored %08x, computed %08x", stored, computed));
     }
   }
 }

@@ -4,8 +4,9 @@ import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.xxhash.XXHashFactory;
 
 /**
- * The native LZ4 implementation, or the one in Java where the native library cannot be loaded.
- * Chosen once: lz4-java would throw and catch a {@link LinkageError} for every batch.
+ * Caches lz4-java's fastest available factories: native if the library loads, otherwise pure Java.
+ * Without the cache, lz4-java would throw and catch a {@link LinkageError} for every batch when the
+ * native library is unavailable.
  */
 final class Lz4Library {
   static final LZ4Factory CODECS = LZ4Factory.fastestInstance();

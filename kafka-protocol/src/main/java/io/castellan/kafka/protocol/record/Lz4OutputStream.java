@@ -10,8 +10,8 @@ final class Lz4OutputStream extends BlockOutputStream {
   private static final int BLOCK_SIZE_CODE = 4;
 
   /**
-   * Up to here a level means the fast compressor, as in stock clients, whose default level is 9 and
-   * is the fast one.
+   * The level that selects the fast compressor, as in Apache Kafka's clients. All other levels use
+   * the high compressor.
    */
   private static final int DEFAULT_LEVEL = 9;
 
@@ -29,7 +29,7 @@ final class Lz4OutputStream extends BlockOutputStream {
     out.writeIntLE(Lz4InputStream.MAGIC)
         .writeByte(Lz4InputStream.VERSION_BITS | Lz4InputStream.INDEPENDENT_BIT)
         .writeByte(BLOCK_SIZE_CODE << 4);
-    // KAFKA-3160: clients of magic 0 know only the hash that includes the frame's magic.
+    // KAFKA-3160: magic 0 clients expect the header checksum to include the frame magic.
     int from = rightChecksum ? start + 4 : start;
     byte[] hashed = new byte[out.writerIndex() - from];
     out.getBytes(from, hashed);

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view over one record of a batch of magic 2: what {@link RecordReader} stands on. Valid until
- * the reader moves on; the slices that it hands out are no longer valid then either.
+ * A view of the current record of a {@link RecordReader}. The view, and the slices that it returns,
+ * are valid only until the reader advances. In magic 2 a record has this layout:
  *
  * <pre>
  * length varint | attributes int8 = 0 | timestampDelta varlong | offsetDelta varint
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * | headerCount varint, each: keyLength varint, key UTF-8, valueLength varint (-1 null), value
  * </pre>
  */
-@SuppressWarnings("JavaLangClash") // The protocol's own word; nothing here means the language's.
+@SuppressWarnings("JavaLangClash") // Kafka's term; unrelated to java.lang.Record.
 public final class Record {
   ByteBuf window = Unpooled.EMPTY_BUFFER;
   int offsetDelta;
@@ -35,71 +35,73 @@ public final class Record {
 
   Record() {}
 
-  /** The record's place in the partition. */
+  /** Returns the record's offset in the partition. */
   public long offset() {
     return offset;
   }
 
-  /** The offset minus the batch's base offset, as it is stored. */
+  /** Returns the stored difference between the record's offset and the batch's base offset. */
   public int offsetDelta() {
     return offsetDelta;
   }
 
-  /** When it was made, or appended, in ms; -1 if unknown. */
+  /** Returns the create time or log append time in milliseconds, or -1 if there is none. */
   public long timestamp() {
     return timestamp;
   }
 
-  /** Its size in the (expanded) body, with the length field. */
+  /** Returns the uncompressed size of the record, including its length field. */
   public int sizeInBytes() {
     return sizeInBytes;
   }
 
-  /** The size of the key in bytes; -1 if there is none. */
+  /** Returns the key size in bytes, or -1 if the key is null. */
   public int keySize() {
     return keySize;
   }
 
   /**
-   * The size of the value in bytes; -1 if it is null, which is a tombstone where the topic is
-   * compacted.
+   * Returns the value size in bytes, or -1 if the value is null (a tombstone in a compacted topic).
    */
   public int valueSize() {
     return valueSize;
   }
 
-  /** How many headers it has. */
+  /** Returns the number of headers. */
   public int headerCount() {
     return headerCount;
   }
 
-  /** The key, not copied and not retained, or null; only if the reader reads whole records. */
+  /**
+   * Returns the key as an unretained slice, or null. Requires a reader with {@code Depth.WHOLE}.
+   */
   public @Nullable ByteBuf key() {
     return keySize < 0 ? null : window.slice(keyIndex, keySize);
   }
 
-  /** The value, not copied and not retained, or null; only if the reader reads whole records. */
+  /**
+   * Returns the value as an unretained slice, or null. Requires a reader with {@code Depth.WHOLE}.
+   */
   public @Nullable ByteBuf value() {
     return valueSize < 0 ? null : window.slice(valueIndex, valueSize);
   }
 
-  /** The same as {@link #key}, in the JDK's own form. */
+  /** Returns {@link #key} as a {@code ByteBuffer}. */
   public @Nullable ByteBuffer nioKey() {
     return keySize < 0 ? null : window.nioBuffer(keyIndex, keySize);
   }
 
-  /** The same as {@link #value}, in the JDK's own form. */
+  /** Returns {@link #value} as a {@code ByteBuffer}. */
   public @Nullable ByteBuffer nioValue() {
     return valueSize < 0 ? null : window.nioBuffer(valueIndex, valueSize);
   }
 
-  /** The headers in their order, copied out; only if the reader reads whole records. */
+  /** Returns a copy of the headers, in order. Requires a reader with {@code Depth.WHOLE}. */
   public List<RecordHeader> headers() {
     if (headerCount == 0) {
       return List.of();
     }
-    // The reader has walked them already: lengths are right and the count is no larger than the
-    // record.
+    // The reader has already validated the header count and lengths.
     List<RecordHeader> headers = new ArrayList<>(headerCount);
     ByteBuf in = window.duplicate().readerIndex(headersIndex);
     try {
@@ -114,7 +116,7 @@ public final class Record {
         headers.add(new RecordHeader(key, value));
       }
     } catch (InvalidRecordException e) {
-      throw new IllegalStateException("headers changed under their record", e);
+      throw new IllegalStateException("Record headers were modified after they were validated", e);
     }
     return headers;
   }

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view over the header of one batch of magic 2, wherever it lies in a buffer (KIP-98).
+ * A view of the header of one magic 2 record batch in a buffer (KIP-98).
  *
  * <pre>
  *  0 baseOffset int64          21 attributes int16        53 baseSequence int32
@@ -14,48 +14,49 @@ import org.jspecify.annotations.Nullable;
  * 17 crc uint32                43 producerId int64, 51 producerEpoch int16
  * </pre>
  *
- * <p>The checksum covers everything from the attributes on. So the leader sets the base offset and
- * its epoch in place, at no cost, while {@link #setMaxTimestamp} has to compute it again.
+ * <p>The checksum covers everything from the attributes to the end of the batch. The leader can
+ * therefore set the base offset and leader epoch in place, whereas {@link #setMaxTimestamp} must
+ * recompute the checksum.
  *
- * <p>Reused: {@link #wrap} moves it. It owns nothing and never touches the buffer's indices or
- * reference count. Not for use by two threads at once. The getters do not check anything beyond
- * what the buffer itself checks; {@link Records} hands out only batches whose size fits.
+ * <p>The view is reusable through {@link #wrap} and is not thread-safe. It does not own the buffer
+ * and never changes its indexes or reference count. The getters rely only on the buffer's bounds
+ * checks; {@link Records} returns only batches that fit in the buffer.
  */
 public final class RecordBatch {
-  /** The bytes before the records. */
+  /** The size of the batch header, which precedes the records. */
   public static final int HEADER_SIZE = 61;
 
-  /** The bytes which {@code batchLength} does not count: the base offset and itself. */
+  /** The size of the base offset and length fields, which {@code batchLength} excludes. */
   public static final int LOG_OVERHEAD = 12;
 
-  /** Where the magic byte stands, in every version of the format. */
+  /** The position of the magic byte, which is the same in every format version. */
   public static final int MAGIC_OFFSET = 16;
 
-  /** The version of the format that this class reads. */
+  /** The format version that this class reads. */
   public static final byte MAGIC = 2;
 
-  /** The absence of a timestamp. */
+  /** The timestamp value that means "no timestamp". */
   public static final long NO_TIMESTAMP = -1;
 
-  /** The absence of a producer id. */
+  /** The producer id of a non-idempotent batch. */
   public static final long NO_PRODUCER_ID = -1;
 
-  /** The absence of a producer epoch. */
+  /** The producer epoch of a non-idempotent batch. */
   public static final short NO_PRODUCER_EPOCH = -1;
 
-  /** The absence of a sequence number. */
+  /** The base sequence of a batch without sequence numbers. */
   public static final int NO_SEQUENCE = -1;
 
-  /** A leader epoch that is not known. */
+  /** The leader epoch value that means "unknown". */
   public static final int NO_LEADER_EPOCH = -1;
 
   static final int LENGTH_OFFSET = 8;
   static final int EPOCH_OFFSET = 12;
 
-  /** Where the checksum stands, of all that follows it. */
+  /** The position of the checksum, which covers all bytes after it. */
   public static final int CRC_OFFSET = 17;
 
-  /** Where the attributes stand, the first that the checksum covers. */
+  /** The position of the attributes, the first field that the checksum covers. */
   public static final int ATTRIBUTES_OFFSET = 21;
 
   static final int LAST_OFFSET_DELTA_OFFSET = 23;
@@ -76,11 +77,10 @@ public final class RecordBatch {
   private int start;
 
   /**
-   * Moves the view.
+   * Points this view at a batch and returns the view.
    *
-   * @param buffer holds at least the header from {@code index} on
-   * @param index an absolute index of the buffer
-   * @return this
+   * @param buffer a buffer that contains at least the batch header at {@code index}
+   * @param index the absolute index at which the batch starts
    */
   public RecordBatch wrap(ByteBuf buffer, int index) {
     buf = buffer;
@@ -88,143 +88,149 @@ public final class RecordBatch {
     return this;
   }
 
-  /** The buffer that it looks at. */
+  /** Returns the underlying buffer. */
   public ByteBuf buffer() {
     ByteBuf b = buf;
     if (b == null) {
-      throw new IllegalStateException("batch view not wrapped");
+      throw new IllegalStateException("RecordBatch has no buffer; call wrap() first");
     }
     return b;
   }
 
-  /** Where the batch begins, as an absolute index of {@link #buffer}. */
+  /** Returns the absolute index in {@link #buffer} at which the batch starts. */
   public int index() {
     return start;
   }
 
-  /** The whole batch in bytes, header included. */
+  /** Returns the size of the batch, including its header. */
   public int sizeInBytes() {
     return buffer().getInt(start + LENGTH_OFFSET) + LOG_OVERHEAD;
   }
 
-  /** The offset of the first record that was ever in the batch. */
+  /** Returns the offset of the batch's original first record, which compaction may have removed. */
   public long baseOffset() {
     return buffer().getLong(start);
   }
 
   /**
-   * The offset of the last record that was ever in the batch: compaction may have taken the record,
-   * never the number.
+   * Returns the offset of the batch's original last record. Compaction preserves this offset even
+   * if it removes the record.
    */
   public long lastOffset() {
     return baseOffset() + lastOffsetDelta();
   }
 
-  /** The offset after the batch. */
+  /** Returns the offset that follows the batch's last offset. */
   public long nextOffset() {
     return lastOffset() + 1;
   }
 
-  /** The epoch of the leader that appended the batch; -1 from a client. */
+  /** Returns the epoch of the leader that appended the batch, or -1 in a batch sent by a client. */
   public int partitionLeaderEpoch() {
     return buffer().getInt(start + EPOCH_OFFSET);
   }
 
-  /** The version of the format. */
+  /** Returns the record format version. */
   public byte magic() {
     return buffer().getByte(start + MAGIC_OFFSET);
   }
 
-  /** The stored CRC-32C. */
+  /** Returns the stored CRC-32C. */
   public int crc() {
     return buffer().getInt(start + CRC_OFFSET);
   }
 
-  /** The attribute bits. */
+  /** Returns the raw attribute bits. */
   public short attributes() {
     return buffer().getShort(start + ATTRIBUTES_OFFSET);
   }
 
-  /** The last offset minus the base offset. */
+  /** Returns the last offset minus the base offset. */
   public int lastOffsetDelta() {
     return buffer().getInt(start + LAST_OFFSET_DELTA_OFFSET);
   }
 
   /**
-   * What the records' timestamps are relative to, in ms; the delete horizon if {@link
-   * #hasDeleteHorizon}.
+   * Returns the timestamp, in milliseconds, that record timestamps are relative to. It is the
+   * delete horizon if {@link #hasDeleteHorizon} is true.
    */
   public long baseTimestamp() {
     return buffer().getLong(start + BASE_TIMESTAMP_OFFSET);
   }
 
-  /** The largest timestamp of its records in ms, or when the leader appended it; -1 if none. */
+  /**
+   * Returns the largest record timestamp or the log append time, in milliseconds, or -1 if there is
+   * none.
+   */
   public long maxTimestamp() {
     return buffer().getLong(start + MAX_TIMESTAMP_OFFSET);
   }
 
-  /** The producer's id, or -1. */
+  /** Returns the producer id, or -1. */
   public long producerId() {
     return buffer().getLong(start + PRODUCER_ID_OFFSET);
   }
 
-  /** The producer's epoch, or -1. */
+  /** Returns the producer epoch, or -1. */
   public short producerEpoch() {
     return buffer().getShort(start + PRODUCER_EPOCH_OFFSET);
   }
 
-  /** The sequence number of the first record, or -1. */
+  /** Returns the sequence number of the first record, or -1. */
   public int baseSequence() {
     return buffer().getInt(start + BASE_SEQUENCE_OFFSET);
   }
 
-  /** The sequence number of the last record, or -1; after 2147483647 comes 0. */
+  /**
+   * Returns the sequence number of the last record, or -1. Sequence numbers wrap to 0 after {@code
+   * Integer.MAX_VALUE}.
+   */
   public int lastSequence() {
     int base = baseSequence();
     return base == NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(base, lastOffsetDelta());
   }
 
-  /** How many records the batch holds now; 0 is possible after compaction. */
+  /** Returns the number of records in the batch, which can be 0 after compaction. */
   public int recordsCount() {
     return buffer().getInt(start + COUNT_OFFSET);
   }
 
-  /** The codec, or null if the bits name none that exists. */
+  /** Returns the compression codec, or null if the codec id is unknown. */
   public @Nullable Compression compression() {
     return Compression.ofId(attributes() & CODEC_MASK);
   }
 
-  /** Whether the body is compressed. */
+  /** Returns whether the records are compressed. */
   public boolean isCompressed() {
     return (attributes() & CODEC_MASK) != 0;
   }
 
-  /** What the timestamps mean. */
+  /** Returns whether the timestamps are create times or the log append time. */
   public TimestampType timestampType() {
     return (attributes() & TIMESTAMP_TYPE_BIT) == 0
         ? TimestampType.CREATE_TIME
         : TimestampType.LOG_APPEND_TIME;
   }
 
-  /** Whether the batch belongs to a transaction. */
+  /** Returns whether the batch is part of a transaction. */
   public boolean isTransactional() {
     return (attributes() & TRANSACTIONAL_BIT) != 0;
   }
 
-  /** Whether the batch holds a {@link ControlRecord} instead of data. */
+  /** Returns whether the batch contains a {@link ControlRecord} instead of data. */
   public boolean isControl() {
     return (attributes() & CONTROL_BIT) != 0;
   }
 
   /**
-   * Whether the base timestamp is the time at which compaction may drop the batch's tombstones
-   * (KIP-534).
+   * Returns whether the base timestamp is the time after which compaction may remove the batch's
+   * tombstones (KIP-534).
    */
   public boolean hasDeleteHorizon() {
     return (attributes() & DELETE_HORIZON_BIT) != 0;
   }
 
-  /** Whether a producer id is set. */
+  /** Returns whether the batch has a producer id. */
   public boolean hasProducerId() {
     return producerId() > NO_PRODUCER_ID;
   }
@@ -234,14 +240,13 @@ public final class RecordBatch {
     buffer().setLong(start, offset);
   }
 
-  /** Sets the leader's epoch in place. */
+  /** Sets the partition leader epoch in place. */
   public void setPartitionLeaderEpoch(int epoch) {
     buffer().setInt(start + EPOCH_OFFSET, epoch);
   }
 
   /**
-   * Sets the largest timestamp and what it means, and computes the checksum again if that changed
-   * anything.
+   * Sets the timestamp type and the max timestamp, and recomputes the checksum if either changed.
    */
   public void setMaxTimestamp(TimestampType type, long timestampMs) {
     if (type == timestampType() && timestampMs == maxTimestamp()) {
@@ -256,33 +261,33 @@ public final class RecordBatch {
     b.setInt(start + CRC_OFFSET, computeCrc());
   }
 
-  /** The CRC-32C of the bytes that are there. The whole batch must lie in the buffer. */
+  /** Computes the CRC-32C of the batch, which must be fully contained in the buffer. */
   public int computeCrc() {
     return Crc.castagnoli(buffer(), start + ATTRIBUTES_OFFSET, sizeInBytes() - ATTRIBUTES_OFFSET);
   }
 
   /**
-   * Checks the size and the checksum.
+   * Verifies the batch size and checksum.
    *
-   * @throws InvalidRecordException of the corrupt kind
+   * @throws InvalidRecordException with kind {@code CORRUPT} if either is invalid
    */
   public void ensureValid() throws InvalidRecordException {
     int size = sizeInBytes();
     if (size < HEADER_SIZE) {
       throw InvalidRecordException.corrupt(
-          start, "batch size: " + size + " (expected: >= " + HEADER_SIZE + ")");
+          start, "Invalid batch size: " + size + " (expected: >= " + HEADER_SIZE + ")");
     }
     int computed = computeCrc();
     if (computed != crc()) {
       throw InvalidRecordException.corrupt(
           start,
           String.format(
-              "batch CRC-32C: %08x (expected: %08x as computed, base offset %d)",
+              "Record batch CRC-32C mismatch: stored %08x, computed %08x, base offset %d",
               crc(), computed, baseOffset()));
     }
   }
 
-  /** Adds to a sequence number; after 2147483647 comes 0 (KIP-98). */
+  /** Increments a sequence number, wrapping to 0 after {@code Integer.MAX_VALUE} (KIP-98). */
   public static int incrementSequence(int sequence, int increment) {
     return sequence > Integer.MAX_VALUE - increment
         ? increment - (Integer.MAX_VALUE - sequence) - 1

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes batches of magic 2: those that a broker makes itself (group offsets, transaction markers,
- * batches whose codec it changes).
+ * Writes a magic 2 record batch. The broker uses it for the batches that it creates itself, such as
+ * offset commits, transaction markers and recompressed batches.
  *
  * <pre>{@code
  * RecordBatchBuilder builder = new RecordBatchBuilder(out).compression(Compression.ZSTD);
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * builder.finish();
  * }</pre>
  *
- * <p>The batch is appended to the writer index of the buffer given, which grows as it must and
- * stays the caller's. The body of a compressed batch is gathered in a buffer of the same allocator
- * and released by {@link #finish}, or {@link #abandon} if it never comes to that.
+ * <p>The batch is written at the writer index of the given buffer, which grows as needed and which
+ * the caller still owns. Records of a compressed batch are staged in a second buffer from the same
+ * allocator, which {@link #finish} or {@link #abandon} releases.
  *
- * <p>For one batch; not for two threads.
+ * <p>A builder writes one batch and is not thread-safe.
  */
 public final class RecordBatchBuilder {
   private final ByteBuf out;
@@ -45,19 +45,19 @@ public final class RecordBatchBuilder {
   private @Nullable OutputStream compressor;
   private boolean finished;
 
-  /** A builder of a batch at the writer index of a buffer. */
+  /** Creates a builder that writes at the buffer's writer index. */
   public RecordBatchBuilder(ByteBuf out) {
     this.out = out;
     this.start = out.writerIndex();
     out.writeZero(RecordBatch.HEADER_SIZE);
   }
 
-  /** Sets the codec, at its default level. To be called before the first record. */
+  /** Sets the codec, at its default level. Must be called before the first record is appended. */
   public RecordBatchBuilder compression(Compression codec) {
     return compression(codec, codec.defaultLevel());
   }
 
-  /** Sets the codec and its level. To be called before the first record. */
+  /** Sets the codec and its level. Must be called before the first record is appended. */
   public RecordBatchBuilder compression(Compression codec, int codecLevel) {
     requireEmpty();
     compression = codec;
@@ -65,19 +65,19 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Sets the base offset; 0 unless set. */
+  /** Sets the base offset, which defaults to 0. */
   public RecordBatchBuilder baseOffset(long offset) {
     baseOffset = offset;
     return this;
   }
 
-  /** Sets the epoch of the leader; -1 unless set. */
+  /** Sets the partition leader epoch, which defaults to -1. */
   public RecordBatchBuilder leaderEpoch(int epoch) {
     leaderEpoch = epoch;
     return this;
   }
 
-  /** Makes it a batch of an idempotent or transactional producer. */
+  /** Sets the producer state for an idempotent or transactional batch. */
   public RecordBatchBuilder producer(
       long id, short epoch, int firstSequence, boolean transactional) {
     producerId = id;
@@ -87,14 +87,14 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Stamps the batch with the time at which the leader appends it. */
+  /** Sets the timestamp type to LogAppendTime, with the given append time. */
   public RecordBatchBuilder logAppendTime(long nowMs) {
     attributeBits |= RecordBatch.TIMESTAMP_TYPE_BIT;
     appendTimeMs = nowMs;
     return this;
   }
 
-  /** Makes it a control batch; its record has to be a {@link ControlRecord}'s. */
+  /** Marks the batch as a control batch, whose record must be a {@link ControlRecord}. */
   public RecordBatchBuilder control() {
     requireEmpty();
     attributeBits |= RecordBatch.CONTROL_BIT;
@@ -102,8 +102,9 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Says from when on compaction may drop the batch's tombstones, or its marker (KIP-534). It takes
-   * the place of the base timestamp, to which the records' timestamps are relative.
+   * Sets the time after which compaction may remove the batch's tombstones or transaction marker
+   * (KIP-534). The delete horizon is stored as the base timestamp, which record timestamps are
+   * relative to.
    */
   public RecordBatchBuilder deleteHorizon(long horizonMs) {
     requireEmpty();
@@ -141,14 +142,14 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Appends a record of another batch at the next offset: its key, value, headers, timestamp. */
+  /** Copies the key, value, headers and timestamp of another batch's record to the next offset. */
   public RecordBatchBuilder append(Record record) {
     return append(record, lastOffsetDelta + 1);
   }
 
   /**
-   * Appends a record of another batch at the place that it has there, which must be behind the last
-   * one here.
+   * Copies another batch's record, keeping its offset delta. The delta must be greater than that of
+   * the last record appended.
    */
   public RecordBatchBuilder retain(Record record) {
     return append(record, record.offsetDelta());
@@ -180,29 +181,27 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Makes it the control batch that ends a transaction. The batch must have no other record. */
+  /**
+   * Marks the batch as a control batch and appends a transaction marker, which must be its only
+   * record.
+   */
   public RecordBatchBuilder marker(long timestampMs, ControlRecord marker) {
     return control().append(timestampMs, marker.keyBytes(), marker.valueBytes());
   }
 
-  /** How many records there are so far. */
+  /** Returns the number of records appended so far. */
   public int count() {
     return count;
   }
 
-  /**
-   * The bytes of the batch so far; for a compressed one what the codec has let go of, which lags
-   * behind.
-   */
+  /** Returns the bytes written so far, excluding data that the compressor still buffers. */
   public int sizeInBytes() {
     return out.writerIndex() - start;
   }
 
   /**
-   * Sets the last offset that the batch had before compaction took its last records. To be called
-   * after the last record.
-   *
-   * @param delta to the base offset
+   * Overrides the last offset delta, to preserve the batch's last offset when compaction has
+   * removed its last records. Must be called after the last record is appended.
    */
   public RecordBatchBuilder lastOffsetDelta(int delta) {
     lastOffsetDelta = delta;
@@ -210,8 +209,8 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Writes what compaction leaves of a batch that has lost all of its records and whose header is
-   * needed still: it says which sequence number its producer has come to.
+   * Writes a copy of a batch's header with no records. Compaction retains such empty batches to
+   * preserve a producer's last sequence number.
    */
   public static void writeEmpty(RecordBatch from, ByteBuf out) {
     int start = out.writerIndex();
@@ -227,14 +226,10 @@ public final class RecordBatchBuilder {
     out.setInt(start + RecordBatch.CRC_OFFSET, empty.computeCrc());
   }
 
-  /**
-   * Ends the batch: fills its header in.
-   *
-   * @return a view over it
-   */
+  /** Completes the batch by writing its header, and returns a view of it. */
   public RecordBatch finish() {
     if (finished || count == 0) {
-      throw new IllegalStateException("batch already finished or without records");
+      throw new IllegalStateException("Cannot finish a batch that is empty or already finished");
     }
     finished = true;
     try {
@@ -242,7 +237,7 @@ public final class RecordBatchBuilder {
         compressor.close();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing into memory", e);
+      throw new UncheckedIOException("Failed to close the compression stream", e);
     } finally {
       releaseStaging();
     }
@@ -265,7 +260,7 @@ public final class RecordBatchBuilder {
     return batch;
   }
 
-  /** Gives the batch up: the buffer is as it was before, whatever had been appended. */
+  /** Discards the batch and restores the buffer's writer index. */
   public void abandon() {
     finished = true;
     try {
@@ -273,17 +268,20 @@ public final class RecordBatchBuilder {
         compressor.close();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing into memory", e);
+      throw new UncheckedIOException("Failed to close the compression stream", e);
     } finally {
       releaseStaging();
       out.writerIndex(start);
     }
   }
 
-  /** Writes a record up to its key and returns where the rest of it goes. */
+  /**
+   * Writes the record fields that precede the key, and returns the buffer to write the remaining
+   * fields to.
+   */
   private ByteBuf begin(int offsetDelta, long timestampMs, int restBytes) {
     if (finished) {
-      throw new IllegalStateException("batch already finished");
+      throw new IllegalStateException("Cannot append to a finished batch");
     }
     if (count == 0 && !baseTimestampFixed) {
       baseTimestamp = timestampMs;
@@ -309,7 +307,7 @@ public final class RecordBatchBuilder {
       to.readBytes(codec, to.readableBytes());
       to.clear();
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing into memory", e);
+      throw new UncheckedIOException("Failed to compress record", e);
     }
   }
 
@@ -319,7 +317,7 @@ public final class RecordBatchBuilder {
       try {
         compressor = compression.newOutputStream(out, level);
       } catch (IOException e) {
-        throw new UncheckedIOException("compressing into memory", e);
+        throw new UncheckedIOException("Failed to open the compression stream", e);
       }
       open = out.alloc().heapBuffer();
       staging = open;
@@ -337,7 +335,8 @@ public final class RecordBatchBuilder {
 
   private void requireEmpty() {
     if (count > 0) {
-      throw new IllegalStateException("batch already has records");
+      throw new IllegalStateException(
+          "This batch option must be set before the first record is appended");
     }
   }
 

@@ -5,24 +5,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One header of a record (KIP-82): a name, of which a record may have several, and bytes or null.
+ * A record header (KIP-82): a key, which need not be unique within a record, and a nullable value.
  */
 public final class RecordHeader {
   private final String key;
   private final byte @Nullable [] value;
 
-  /** A header; the array is kept, not copied. */
+  /** Creates a header without copying the value array. */
   public RecordHeader(String key, byte @Nullable [] value) {
     this.key = key;
     this.value = value;
   }
 
-  /** The name. */
+  /** Returns the header key. */
   public String key() {
     return key;
   }
 
-  /** The value; the array itself. */
+  /** Returns the value array itself, not a copy, or null. */
   public byte @Nullable [] value() {
     return value;
   }

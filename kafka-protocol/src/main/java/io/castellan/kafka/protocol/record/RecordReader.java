@@ -8,8 +8,7 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the body of a batch of magic 2 and reads it record by record, through its codec if it has
- * one.
+ * Reads the records of a magic 2 batch one at a time, decompressing them if necessary.
  *
  * <pre>{@code
  * try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes)) {
@@ -18,25 +17,25 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The records of a plain body are read where they lie. Those of a compressed one pass through a
- * window: a few KiB that slide along, or, at {@link Depth#WHOLE}, as much as the largest record
- * takes. It grows only by what the codec really delivers, so that a length that lies costs nothing,
- * and never past {@code maxRecordBytes}.
+ * <p>Uncompressed records are read in place. Compressed records are read through a sliding window
+ * of a few KiB, which with {@link Depth#WHOLE} grows to fit the largest record. The window grows
+ * only as the codec produces data, so a false record length causes no allocation, and it never
+ * grows beyond {@code maxRecordBytes}.
  *
- * <p>Every rule of the format is checked on the way, the end included: exactly {@code recordsCount}
- * records and not a byte after them.
+ * <p>The reader validates the format as it goes, including that the batch contains exactly {@code
+ * recordsCount} records and no trailing bytes.
  *
- * <p>Reusable for one batch after another; not for two threads. Close it: codecs keep native
+ * <p>Reusable across batches, but not thread-safe. It must be closed, because codecs use native
  * memory.
  */
 public final class RecordReader implements Closeable {
-  /** How much of each record is wanted. */
+  /** Selects how much of each record the reader exposes. */
   public enum Depth {
-    /** Keys, values and headers can be read. */
+    /** Exposes the key, value and headers as well as the record's metadata. */
     WHOLE,
     /**
-     * Their sizes only: nothing is kept of them, and a record of any size passes through the
-     * smallest window.
+     * Exposes only offsets, timestamps and sizes. Keys, values and headers are skipped, so a record
+     * of any size needs only the minimum window.
      */
     SHAPE
   }
@@ -44,8 +43,8 @@ public final class RecordReader implements Closeable {
   private static final int WINDOW_BYTES = 16 * 1024;
 
   /**
-   * What a body may expand to: as much as the largest record that stock can hold. A few kilobytes
-   * could be a day's work.
+   * The maximum decompressed size of a batch, equal to the largest record that Apache Kafka can
+   * hold. It bounds the CPU time that a decompression bomb can consume.
    */
   static final long MAX_BODY_BYTES = Integer.MAX_VALUE - 8;
 
@@ -68,11 +67,10 @@ public final class RecordReader implements Closeable {
   private boolean appendTime;
 
   /**
-   * A reader.
+   * Creates a reader.
    *
-   * @param depth how much of each record is wanted
-   * @param maxRecordBytes the largest record of a compressed body, expanded, that {@link
-   *     Depth#WHOLE} will hold in memory; those of a plain one are there already
+   * @param maxRecordBytes the maximum decompressed size of a record that {@link Depth#WHOLE} holds
+   *     in memory; it does not apply to uncompressed batches, which are already in memory
    */
   public RecordReader(Depth depth, int maxRecordBytes) {
     this.depth = depth;
@@ -80,8 +78,7 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Sets how large a record of a compressed body may be, expanded, in bytes, whether it is held in
-   * memory or not.
+   * Sets the maximum decompressed size of a record in a compressed batch, for either {@link Depth}.
    */
   public RecordReader maxExpandedBytes(int bytes) {
     maxExpandedBytes = bytes;
@@ -89,10 +86,10 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Starts at the first record of a batch, whose size must be known to fit its buffer, as {@link
-   * Records} makes sure.
+   * Positions the reader before the first record of a batch. The batch must fit in its buffer,
+   * which {@link Records} guarantees.
    *
-   * @throws InvalidRecordException if the codec does not exist or cannot begin to read the body
+   * @throws InvalidRecordException if the codec is unknown or the compression header is invalid
    */
   public RecordReader open(RecordBatch from) throws InvalidRecordException {
     close();
@@ -102,12 +99,12 @@ public final class RecordReader implements Closeable {
     count = batch.recordsCount();
     appendTime = batch.timestampType() == TimestampType.LOG_APPEND_TIME;
     if (count < 0) {
-      throw invalid("records count: " + count + " (expected: >= 0)");
+      throw invalid("Invalid record count: " + count + " (expected: >= 0)");
     }
     Compression codec = batch.compression();
     if (codec == null) {
       throw invalid(
-          "compression codec: "
+          "Unknown compression codec id: "
               + (batch.attributes() & RecordBatch.CODEC_MASK)
               + " (expected: 0 to 4)");
     }
@@ -134,31 +131,37 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Moves to the next record.
+   * Advances to the next record.
    *
-   * @return false after the last one
-   * @throws InvalidRecordException at a record or an end that breaks the format; the reader is of
-   *     no further use for this batch
+   * @return false if there are no more records
+   * @throws InvalidRecordException if a record is malformed or the batch has trailing bytes; the
+   *     rest of the batch cannot be read
    */
   public boolean next() throws InvalidRecordException {
     if (ordinal == count) {
       if (ensure(1)) {
-        throw invalid("bytes after the last of " + count + " records");
+        throw invalid("Unexpected bytes after the last of " + count + " records");
       }
       return false;
     }
     int length = recordLength();
     left = length;
     if (in != null && length > maxExpandedBytes) {
-      throw invalid("record length: " + length + " (expected: <= " + maxExpandedBytes + ")");
+      throw invalid(
+          "Invalid record length: " + length + " (expected: <= " + maxExpandedBytes + ")");
     }
     if (depth == Depth.WHOLE) {
       if (in != null && length > maxRecordBytes) {
-        throw invalid("record length: " + length + " (expected: <= " + maxRecordBytes + ")");
+        throw invalid(
+            "Invalid record length: " + length + " (expected: <= " + maxRecordBytes + ")");
       }
       if (!ensure(length)) {
         throw invalid(
-            "record length: " + length + " (expected: <= " + (end - at) + ", all that is left)");
+            "Invalid record length: "
+                + length
+                + " (expected: <= "
+                + (end - at)
+                + ", the bytes remaining)");
       }
     }
     parse(length);
@@ -166,12 +169,12 @@ public final class RecordReader implements Closeable {
     return true;
   }
 
-  /** The record that {@link #next} has moved to: always the same view. */
+  /** Returns a view of the current record. The same instance is reused for every record. */
   public Record record() {
     return record;
   }
 
-  /** Lets go of the batch and its codec; the reader may be opened again. */
+  /** Closes the decompression stream and resets the reader, which can be opened again. */
   @Override
   public void close() {
     InputStream open = in;
@@ -191,7 +194,7 @@ public final class RecordReader implements Closeable {
     left = Varint.MAX_INT_BYTES;
     int length = varint("record length");
     if (length < 0) {
-      throw invalid("record length: " + length + " (expected: >= 0)");
+      throw invalid("Invalid record length: " + length + " (expected: >= 0)");
     }
     return length;
   }
@@ -211,9 +214,9 @@ public final class RecordReader implements Closeable {
     record.valueIndex = at;
     skip(record.valueSize);
     int headers = varint("header count");
-    // Each header takes two bytes at least.
+    // Each header takes at least two bytes.
     if (headers < 0 || headers > left / 2) {
-      throw invalid("header count: " + headers + " (expected: 0 to " + left / 2 + ")");
+      throw invalid("Invalid header count: " + headers + " (expected: 0 to " + left / 2 + ")");
     }
     record.headerCount = headers;
     record.headersIndex = at;
@@ -222,7 +225,7 @@ public final class RecordReader implements Closeable {
       skip(size("header value length", -1));
     }
     if (left != 0) {
-      throw invalid("bytes after the headers: " + left + " (expected: 0)");
+      throw invalid("Unexpected bytes after the headers: " + left + " (expected: 0)");
     }
     record.endIndex = at;
   }
@@ -230,7 +233,7 @@ public final class RecordReader implements Closeable {
   private int size(String what, int least) throws InvalidRecordException {
     int size = varint(what);
     if (size < least || size > left) {
-      throw invalid(what + ": " + size + " (expected: " + least + " to " + left + ")");
+      throw invalid("Invalid " + what + ": " + size + " (expected: " + least + " to " + left + ")");
     }
     return size;
   }
@@ -261,7 +264,7 @@ public final class RecordReader implements Closeable {
 
   private byte readByte(String what) throws InvalidRecordException {
     if (left == 0 || (at == end && !ensure(1))) {
-      throw invalid(what + " cut short");
+      throw invalid(what + " is truncated");
     }
     left--;
     return window.getByte(at++);
@@ -274,15 +277,15 @@ public final class RecordReader implements Closeable {
       todo -= end - at;
       at = end;
       if (!ensure(1)) {
-        throw invalid("body ends inside a record");
+        throw invalid("Unexpected end of data");
       }
     }
     at += todo;
   }
 
   /**
-   * Makes {@code size} bytes available in the window from {@link #at} on; false if the body has
-   * fewer.
+   * Makes {@code size} bytes available in the window, starting at {@link #at}. Returns false if the
+   * batch has fewer bytes left.
    */
   private boolean ensure(int size) throws InvalidRecordException {
     if (end - at >= size) {
@@ -307,11 +310,11 @@ public final class RecordReader implements Closeable {
         end += count;
         expanded += count;
         if (expanded > MAX_BODY_BYTES) {
-          throw invalid("body expands to more than " + MAX_BODY_BYTES + " bytes");
+          throw invalid("Batch decompresses to more than " + MAX_BODY_BYTES + " bytes");
         }
       }
     } catch (IOException | RuntimeException e) {
-      // The codecs report damage with exceptions of several kinds; all of them mean the same here.
+      // Codecs report corrupt data with various exception types, which are all handled alike.
       throw undecodable(e);
     }
     return true;
@@ -334,9 +337,9 @@ public final class RecordReader implements Closeable {
     return new InvalidRecordException(
         batch.index(),
         batch.compression()
-            + " body of the batch with base offset "
+            + " batch with base offset "
             + batch.baseOffset()
-            + " does not decode",
+            + " cannot be decompressed",
         cause);
   }
 }

@@ -4,24 +4,26 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps over the batches and messages in a region of a buffer, of any magic, without opening them.
+ * Iterates over the log entries (batches or legacy messages) in a region of a buffer, without
+ * reading their records.
  *
  * <pre>{@code
  * Records records = new Records().wrap(buf);
  * while (records.next()) {
  *   if (records.magic() == RecordBatch.MAGIC) { use(records.batch()); }
  * }
- * int cut = records.trailingBytes();
+ * int partialBytes = records.trailingBytes();
  * }</pre>
  *
- * <p>An entry that the region cuts short ends the iteration and is counted in {@link
- * #trailingBytes}: a fetch may cut its last batch, and whoever must not see that checks for 0. An
- * entry that cannot be (a size below the smallest, an unknown magic) is an error.
+ * <p>A partial entry at the end of the region ends the iteration and is counted in {@link
+ * #trailingBytes}. A fetch response may end with a partial batch; callers that do not allow one
+ * must check that the count is 0. An entry with an unknown magic or a size below the minimum is an
+ * error.
  *
- * <p>Reused and not for two threads, like the views that it hands out.
+ * <p>Like the views that it returns, this class is reusable and not thread-safe.
  */
 public final class Records {
-  /** The bytes of an entry up to and including the magic. */
+  /** The size of an entry up to and including its magic byte. */
   private static final int UP_TO_MAGIC = RecordBatch.MAGIC_OFFSET + 1;
 
   private final RecordBatch batch = new RecordBatch();
@@ -32,10 +34,13 @@ public final class Records {
   private int start;
   private int size;
 
-  /** Whether the first entry in a buffer's readable bytes names a codec. Nothing is checked. */
+  /**
+   * Returns whether the first entry in the buffer's readable bytes is compressed, without
+   * validating it.
+   */
   public static boolean beginsCompressed(ByteBuf buffer) {
     if (buffer.readableBytes() < RecordBatch.ATTRIBUTES_OFFSET + Short.BYTES) {
-      return false; // less than an entry of any magic
+      return false; // shorter than the smallest entry of any magic
     }
     int at = buffer.readerIndex();
     int attributes =
@@ -45,12 +50,12 @@ public final class Records {
     return (attributes & RecordBatch.CODEC_MASK) != 0;
   }
 
-  /** Starts over the readable bytes of a buffer. */
+  /** Restarts the iteration over the buffer's readable bytes. */
   public Records wrap(ByteBuf buffer) {
     return wrap(buffer, buffer.readerIndex(), buffer.readableBytes());
   }
 
-  /** Starts over {@code length} bytes from the absolute {@code index} on. */
+  /** Restarts the iteration over {@code length} bytes, starting at the absolute {@code index}. */
   public Records wrap(ByteBuf buffer, int index, int length) {
     buf = buffer;
     from = index;
@@ -61,10 +66,11 @@ public final class Records {
   }
 
   /**
-   * Moves to the next entry that is there completely.
+   * Advances to the next complete entry.
    *
-   * @return false at the end of the region or at an entry that it cuts short
-   * @throws InvalidRecordException of the corrupt kind, at an entry that cannot be
+   * @return false at the end of the region or at a partial entry
+   * @throws InvalidRecordException with kind {@code CORRUPT} if the entry's size or magic is
+   *     invalid
    */
   public boolean next() throws InvalidRecordException {
     ByteBuf b = buffer();
@@ -78,20 +84,31 @@ public final class Records {
     if (length < LegacyMessages.MIN_MESSAGE_SIZE) {
       throw InvalidRecordException.corrupt(
           start,
-          "entry length: " + length + " (expected: >= " + LegacyMessages.MIN_MESSAGE_SIZE + ")");
+          "Invalid log entry length: "
+              + length
+              + " (expected: >= "
+              + LegacyMessages.MIN_MESSAGE_SIZE
+              + ")");
     }
     if (left < UP_TO_MAGIC) {
       return false;
     }
     byte magic = b.getByte(start + RecordBatch.MAGIC_OFFSET);
     if (magic < 0 || magic > RecordBatch.MAGIC) {
-      throw InvalidRecordException.corrupt(start, "magic: " + magic + " (expected: 0, 1 or 2)");
+      throw InvalidRecordException.corrupt(
+          start, "Invalid magic: " + magic + " (expected: 0, 1 or 2)");
     }
     int smallest = smallestEntry(magic) - RecordBatch.LOG_OVERHEAD;
     if (length < smallest) {
       throw InvalidRecordException.corrupt(
           start,
-          "entry length: " + length + " (expected: >= " + smallest + " for magic " + magic + ")");
+          "Invalid log entry length: "
+              + length
+              + " (expected: >= "
+              + smallest
+              + " for magic "
+              + magic
+              + ")");
     }
     if (left - RecordBatch.LOG_OVERHEAD < length) {
       return false;
@@ -100,7 +117,7 @@ public final class Records {
     return true;
   }
 
-  /** The bytes of the smallest entry of a magic that can be. */
+  /** Returns the minimum size in bytes of an entry with the given magic. */
   public static int smallestEntry(int magic) {
     return switch (magic) {
       case 0 -> RecordBatch.LOG_OVERHEAD + LegacyMessages.MIN_MESSAGE_SIZE;
@@ -109,64 +126,69 @@ public final class Records {
     };
   }
 
-  /** Where the entry begins, in bytes from the start of the region. */
+  /** Returns the position of the current entry relative to the start of the region. */
   public int position() {
     return start - from;
   }
 
-  /** Where the entry begins, as an absolute index of the buffer. */
+  /** Returns the absolute buffer index of the current entry. */
   public int index() {
     return start;
   }
 
-  /** The whole entry in bytes. */
+  /** Returns the total size of the current entry. */
   public int sizeInBytes() {
     return size;
   }
 
-  /** Appends the whole entry to a buffer, as it is. */
+  /** Copies the current entry to a buffer unchanged. */
   public void copyTo(ByteBuf out) {
     out.writeBytes(buffer(), start, size);
   }
 
-  /** The version of the entry's format: 0, 1 or 2. */
+  /** Returns the current entry's format version: 0, 1 or 2. */
   public byte magic() {
     return buffer().getByte(start + RecordBatch.MAGIC_OFFSET);
   }
 
   /**
-   * The entry's first eight bytes: the first offset of a batch, the last offset of a message set.
+   * Returns the entry's offset field: the first offset of a magic 2 batch, or the last offset of a
+   * legacy message set.
    */
   public long baseOffset() {
     return buffer().getLong(start);
   }
 
-  /** The entry's last offset. */
+  /** Returns the last offset of the current entry. */
   public long lastOffset() {
     return magic() < RecordBatch.MAGIC ? baseOffset() : batch().lastOffset();
   }
 
-  /** The entry's largest timestamp in ms, or -1. */
+  /** Returns the current entry's largest timestamp in milliseconds, or -1. */
   public long maxTimestamp() {
     return magic() < RecordBatch.MAGIC ? legacy().timestamp() : batch().maxTimestamp();
   }
 
-  /** A view over the entry, which must be of magic 2; the next {@link #next} invalidates it. */
+  /**
+   * Returns a view of the current entry, which must have magic 2. The view is valid until the next
+   * call to {@link #next}.
+   */
   public RecordBatch batch() {
     return batch.wrap(buffer(), start);
   }
 
   /**
-   * A view over the entry, which must be of magic 0 or 1; the next {@link #next} invalidates it.
+   * Returns a view of the current entry, which must have magic 0 or 1. The view is valid until the
+   * next call to {@link #next}.
    */
   public LegacyMessages legacy() {
     return legacy.wrap(buffer(), start);
   }
 
   /**
-   * Checks the entry's checksum.
+   * Verifies the current entry's checksum.
    *
-   * @throws InvalidRecordException of the corrupt kind
+   * @throws InvalidRecordException with kind {@code CORRUPT} if the entry is corrupt
    */
   public void ensureValid() throws InvalidRecordException {
     if (magic() < RecordBatch.MAGIC) {
@@ -176,16 +198,18 @@ public final class Records {
     }
   }
 
-  /** The bytes after the last entry that {@link #next} found, once it has returned false. */
+  /**
+   * Returns the number of bytes after the last complete entry, once {@link #next} has returned
+   * false.
+   */
   public int trailingBytes() {
     return until - start - size;
   }
 
-  /** The buffer that it steps over. */
   ByteBuf buffer() {
     ByteBuf b = buf;
     if (b == null) {
-      throw new IllegalStateException("records view not wrapped");
+      throw new IllegalStateException("Records has no buffer; call wrap() first");
     }
     return b;
   }

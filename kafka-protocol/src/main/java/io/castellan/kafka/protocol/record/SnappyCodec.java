@@ -7,13 +7,14 @@ import java.io.InputStream;
 import org.xerial.snappy.Snappy;
 
 /**
- * Snappy blocks, by snappy-java, and the framing that its streams put around them:
+ * Decompresses Snappy data with snappy-java, and parses snappy-java's stream framing:
  *
  * <pre>
  * 82 'S' 'N' 'A' 'P' 'P' 'Y' 00   version int32 = 1   compatible int32 = 1   then blocks: length int32, block
  * </pre>
  *
- * <p>A body without the first eight bytes is one bare block: librdkafka and others send that.
+ * <p>Data without the eight magic bytes is a single unframed block, as sent by librdkafka and other
+ * clients.
  */
 final class SnappyCodec {
   static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
@@ -21,9 +22,8 @@ final class SnappyCodec {
   static final int VERSION = 1;
 
   /**
-   * The most that a block may claim to expand to. The densest element of the format turns 3 bytes
-   * into 64, so that a claim beyond that is false whatever the bytes are, and nothing need be
-   * allocated to find out.
+   * The maximum compression ratio that a block may declare. Snappy expands 3 bytes to at most 64,
+   * so a higher ratio is invalid and can be rejected before allocating.
    */
   private static final int MAX_EXPANSION = 22;
 
@@ -38,11 +38,7 @@ final class SnappyCodec {
     int oldest = buffer.getInt(index + MAGIC.length + 4);
     if (oldest > VERSION) {
       throw new IOException(
-          "snappy framing needs a reader of version: "
-              + oldest
-              + " (expected: <= "
-              + VERSION
-              + ")");
+          "Unsupported snappy framing version: " + oldest + " (expected: <= " + VERSION + ")");
     }
     return new SnappyInputStream(buffer, index + FRAME_HEADER, length - FRAME_HEADER);
   }
@@ -59,21 +55,33 @@ final class SnappyCodec {
     return true;
   }
 
-  /** Expands the first {@code length} bytes of an array, which are one block. */
+  /** Decompresses the single block in the first {@code length} bytes of an array. */
   static byte[] expand(byte[] block, int length) throws IOException {
     long claimed = Snappy.uncompressedLength(block, 0, length) & 0xffffffffL;
     if (claimed > (long) length * MAX_EXPANSION) {
-      throw new IOException("snappy block of " + length + " bytes claims to expand to: " + claimed);
+      throw new IOException(
+          "Snappy block of "
+              + length
+              + " bytes declares an impossible uncompressed size: "
+              + claimed);
     }
     if (claimed > Expansion.MAX_BYTES) {
       throw new IOException(
-          "snappy block expands to: " + claimed + " (expected: <= " + Expansion.MAX_BYTES + ")");
+          "Snappy block is too large; it expands to: "
+              + claimed
+              + " (expected: <= "
+              + Expansion.MAX_BYTES
+              + ")");
     }
     byte[] expanded = new byte[(int) claimed];
     int written = Snappy.uncompress(block, 0, length, expanded, 0);
     if (written != expanded.length) {
       throw new IOException(
-          "snappy block expanded to: " + written + " (expected: " + expanded.length + ")");
+          "Snappy block has the wrong uncompressed size: "
+              + written
+              + " (expected: "
+              + expanded.length
+              + ")");
     }
     return expanded;
   }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
 
-/** Reads the blocks of a framed snappy body, one at a time. */
+/** Decompresses framed Snappy data one block at a time. */
 final class SnappyInputStream extends InputStream {
   private static final byte[] NOTHING = {};
 
@@ -48,18 +48,22 @@ final class SnappyInputStream extends InputStream {
         return false;
       }
       if (until - index < 4) {
-        throw new IOException("snappy framing cut short");
+        throw new IOException("Snappy stream is truncated inside a block length");
       }
       int length = buffer.getInt(index);
       if (until - index >= SnappyCodec.FRAME_HEADER
           && buffer.getLong(index) == 0x82534e4150505900L) {
-        // Streams may be joined: a header between blocks is skipped, as snappy-java does.
+        // Streams may be concatenated, so skip a stream header between blocks, as snappy-java does.
         index += SnappyCodec.FRAME_HEADER;
         continue;
       }
       if (length < 0 || length > until - index - 4) {
         throw new IOException(
-            "snappy block length: " + length + " (expected: 0 to " + (until - index - 4) + ")");
+            "Invalid snappy block length: "
+                + length
+                + " (expected: 0 to "
+                + (until - index - 4)
+                + ")");
       }
       if (compressed.length < length) {
         compressed = new byte[length];

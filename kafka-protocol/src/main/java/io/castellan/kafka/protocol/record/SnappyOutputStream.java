@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import org.xerial.snappy.Snappy;
 
-/** Writes a framed snappy body in blocks of 32 KiB, as Java clients do. */
+/** Writes framed Snappy data in 32 KiB blocks, as the Java client does. */
 final class SnappyOutputStream extends BlockOutputStream {
   private static final int BLOCK_BYTES = 32 * 1024;
 

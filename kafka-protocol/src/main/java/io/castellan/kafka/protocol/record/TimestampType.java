@@ -1,10 +1,10 @@
 package io.castellan.kafka.protocol.record;
 
-/** What a record's timestamp means: bit 3 of the attributes, KIP-32. */
+/** The timestamp type of a batch, stored in bit 3 of its attributes (KIP-32). */
 public enum TimestampType {
-  /** When the producer made the record; {@code CreateTime}. */
+  /** The time at which the producer created the record ({@code CreateTime}). */
   CREATE_TIME("CreateTime"),
-  /** When the leader appended the batch; {@code LogAppendTime}. */
+  /** The time at which the leader appended the batch ({@code LogAppendTime}). */
   LOG_APPEND_TIME("LogAppendTime");
 
   private final String configName;
@@ -13,7 +13,7 @@ public enum TimestampType {
     this.configName = configName;
   }
 
-  /** The name that the configuration key {@code message.timestamp.type} uses. */
+  /** Returns the corresponding value of the {@code message.timestamp.type} config. */
   public String configName() {
     return configName;
   }

@@ -3,15 +3,15 @@ package io.castellan.kafka.protocol.record;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The variable-length integers of a record: base 128, least significant group first, after zig-zag
- * folding of the sign, so that small numbers of either sign are short. The same encoding as
- * protobuf's {@code sint32} and {@code sint64}.
+ * Reads and writes the zigzag-encoded variable-length integers used in records. The encoding is the
+ * same as protobuf's {@code sint32} and {@code sint64}: seven bits per byte, least significant
+ * group first.
  */
 public final class Varint {
-  /** The longest 32-bit varint, in bytes. */
+  /** The maximum size of a 32-bit varint. */
   public static final int MAX_INT_BYTES = 5;
 
-  /** The longest 64-bit varint, in bytes. */
+  /** The maximum size of a 64-bit varint. */
   public static final int MAX_LONG_BYTES = 10;
 
   private Varint() {}
@@ -19,14 +19,14 @@ public final class Varint {
   /**
    * Reads a 32-bit varint at the reader index.
    *
-   * @throws InvalidRecordException if the buffer ends inside it or it has more than five bytes
+   * @throws InvalidRecordException if the varint is truncated or longer than five bytes
    */
   public static int readInt(ByteBuf in) throws InvalidRecordException {
     int start = in.readerIndex();
     int value = 0;
     for (int shift = 0; shift < 7 * MAX_INT_BYTES; shift += 7) {
       if (!in.isReadable()) {
-        throw InvalidRecordException.invalid(start, "varint cut short");
+        throw InvalidRecordException.invalid(start, "Varint is truncated");
       }
       byte b = in.readByte();
       value |= (b & 0x7f) << shift;
@@ -34,20 +34,20 @@ public final class Varint {
         return unfold(value);
       }
     }
-    throw InvalidRecordException.invalid(start, "varint too long (expected: <= 5 bytes)");
+    throw InvalidRecordException.invalid(start, "Varint is longer than 5 bytes");
   }
 
   /**
    * Reads a 64-bit varint at the reader index.
    *
-   * @throws InvalidRecordException if the buffer ends inside it or it has more than ten bytes
+   * @throws InvalidRecordException if the varint is truncated or longer than ten bytes
    */
   public static long readLong(ByteBuf in) throws InvalidRecordException {
     int start = in.readerIndex();
     long value = 0;
     for (int shift = 0; shift < 7 * MAX_LONG_BYTES; shift += 7) {
       if (!in.isReadable()) {
-        throw InvalidRecordException.invalid(start, "varlong cut short");
+        throw InvalidRecordException.invalid(start, "Varlong is truncated");
       }
       byte b = in.readByte();
       value |= (b & 0x7fL) << shift;
@@ -55,7 +55,7 @@ public final class Varint {
         return unfold(value);
       }
     }
-    throw InvalidRecordException.invalid(start, "varlong too long (expected: <= 10 bytes)");
+    throw InvalidRecordException.invalid(start, "Varlong is longer than 10 bytes");
   }
 
   /** Appends a 32-bit varint. */
@@ -78,13 +78,13 @@ public final class Varint {
     out.writeByte((int) rest);
   }
 
-  /** How many bytes {@link #writeInt} takes: 1 to 5. */
+  /** Returns the number of bytes that {@link #writeInt} writes, from 1 to 5. */
   public static int sizeOf(int value) {
     int folded = (value << 1) ^ (value >> 31);
     return (38 - Integer.numberOfLeadingZeros(folded | 1)) / 7;
   }
 
-  /** How many bytes {@link #writeLong} takes: 1 to 10. */
+  /** Returns the number of bytes that {@link #writeLong} writes, from 1 to 10. */
   public static int sizeOf(long value) {
     long folded = (value << 1) ^ (value >> 63);
     return (70 - Long.numberOfLeadingZeros(folded | 1)) / 7;

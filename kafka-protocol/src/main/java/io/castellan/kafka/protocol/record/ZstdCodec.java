@@ -9,11 +9,11 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Zstandard, by zstd-jni.
+ * Zstandard compression and decompression, using zstd-jni.
  *
- * <p>A frame names the window that its reader must keep, up to terabytes. The library's own limit
- * for streams, 128 MiB, stays in force: it is what stock brokers and clients have, so that nothing
- * larger is out there.
+ * <p>A frame declares the window size that the decompressor needs, which can be terabytes. The
+ * library's default streaming limit of 128 MiB applies. Apache Kafka's brokers and clients have the
+ * same limit, so existing data does not need more.
  */
 final class ZstdCodec {
   private static final int OUT_BYTES = 16 * 1024;

@@ -8,14 +8,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a record as the request or the response of an API. Its versions, and from which on they are
- * flexible, are those of the key.
+ * Marks a record as the request or response of an API. The {@link ApiKey} determines its version
+ * range and its first flexible version.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Api {
 
-  /** The API that the record belongs to. */
+  /** Returns the API that the message belongs to. */
   ApiKey value();
 }

@@ -3,11 +3,11 @@ package io.castellan.kafka.protocol.schema;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Record batches in memory. Every payload that was read from the wire is one.
+ * Record batches held in memory. Every payload that is read from the wire has this type.
  *
- * @param buffer the readable bytes are the records. After reading: a slice of the frame without a
- *     reference of its own, valid for as long as the frame is; {@code buffer().retain()} keeps the
- *     frame's memory alive, {@code release()} gives it back
+ * @param buffer a buffer whose readable bytes are the batches. In a decoded message it is an
+ *     unretained slice, valid only as long as the frame; call {@code buffer().retain()} to keep it
+ *     longer, and {@code release()} afterwards
  */
 public record BufferedRecords(ByteBuf buffer) implements RecordsPayload {
 

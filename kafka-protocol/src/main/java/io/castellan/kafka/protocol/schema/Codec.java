@@ -4,27 +4,27 @@ import io.castellan.kafka.protocol.DecodeException;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Reads and writes one message at one version. Immutable in effect; any thread may use it.
+ * Serializes and deserializes one message type at one version. Thread-safe.
  *
- * @param <T> the record
+ * @param <T> the message's record type
  */
 public interface Codec<T extends Record> {
 
-  /** What is read and written. */
+  /** Returns the schema of the message at this codec's version. */
   MessageSchema schema();
 
   /**
-   * Reads a message and leaves the buffer behind it. What follows is no error: stock brokers do not
-   * look at it either.
+   * Reads a message and leaves the reader positioned after it. Trailing bytes are ignored, as in
+   * Apache Kafka.
    *
-   * <p>Strings and {@code Bytes} are copies; records are views of the buffer, see {@link
-   * RecordsPayload}. The buffer stays the caller's, and no reference to it is taken.
+   * <p>Strings and {@code Bytes} are copied, whereas record batches are views of the buffer; see
+   * {@link RecordsPayload}. The buffer is not retained, and the caller still owns it.
    *
-   * @throws DecodeException when the bytes are no such message; the text names the field
+   * @throws DecodeException if the message is malformed; the exception names the field
    */
   T read(WireReader in);
 
-  /** Reads a message from the buffer's reader index on; see {@link #read(WireReader)}. */
+  /** Reads a message at the buffer's reader index; see {@link #read(WireReader)}. */
   default T read(ByteBuf in) {
     return read(new WireReader(in));
   }
@@ -32,22 +32,25 @@ public interface Codec<T extends Record> {
   /**
    * Writes a message.
    *
-   * @throws IllegalArgumentException when a field cannot be written at this version: null where the
-   *     wire has no null, or not the default where the version lacks the field and it is not {@link
-   *     Ignorable}
+   * @throws IllegalArgumentException if a field is null but not nullable in this version, or has a
+   *     non-default value but is absent from this version and not {@link Ignorable}
    */
   void write(T message, WireWriter out);
 
-  /** Writes a message without records to a buffer; see {@link #write(Record, WireWriter)}. */
+  /**
+   * Writes a message that contains no record batches to a buffer; see {@link #write(Record,
+   * WireWriter)}.
+   */
   default void write(T message, ByteBuf out) {
     WireWriter writer = new WireWriter(out);
     write(message, writer);
     if (!writer.insets().isEmpty()) {
-      throw new IllegalArgumentException(schema() + ": has records (expected: OutboundFrame)");
+      throw new IllegalArgumentException(
+          schema() + " contains record batches and must be written with OutboundFrame");
     }
   }
 
-  /** A guess at the size of the next message, for the first capacity of a buffer. */
+  /** Returns an estimate of the next message's size, for use as a buffer's initial capacity. */
   default int expectedBytes() {
     return 256;
   }

@@ -11,14 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Turns a schema into one method handle per direction, a tree whose leaves are the methods of
- * {@link WireReader} and {@link WireWriter}, the accessors and the canonical constructors. The JIT
- * sees through the whole tree, so that what it makes of it is what it would make of hand-written
- * code.
+ * Compiles a schema into one method handle for reading and one for writing. Each is a tree whose
+ * leaves are {@link WireReader} and {@link WireWriter} methods, record accessors and canonical
+ * constructors. The JIT can inline the whole tree, which makes it equivalent to hand-written code.
  *
- * <p>Reading folds from the outside in: the handle for field 0 is the outermost combiner and thus
- * runs first, the constructor innermost and last. Tagged fields have no order of their own, so they
- * arrive as one array, from which each is picked.
+ * <p>The reader is folded from the outside in: the handle for field 0 is the outermost combiner and
+ * runs first, and the constructor is innermost and runs last. Tagged fields can arrive in any
+ * order, so they are read into one array and then extracted from it.
  */
 final class CodecCompiler {
 
@@ -27,25 +26,25 @@ final class CodecCompiler {
 
   private CodecCompiler() {}
 
-  /** A handle that reads the message: {@code (WireReader)Object}. */
+  /** Returns a handle of type {@code (WireReader)Object} that reads the message. */
   static MethodHandle reader(MessageSchema schema) {
     try {
       return structReader(schema).asType(methodType(Object.class, WireReader.class));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(schema + ": cannot be compiled", e);
+      throw new IllegalStateException(schema + ": failed to compile the reader", e);
     }
   }
 
-  /** A handle that writes the message: {@code (Object, WireWriter)void}. */
+  /** Returns a handle of type {@code (Object, WireWriter)void} that writes the message. */
   static MethodHandle writer(MessageSchema schema) {
     try {
       return structWriter(schema);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(schema + ": cannot be compiled", e);
+      throw new IllegalStateException(schema + ": failed to compile the writer", e);
     }
   }
 
-  /** {@code (WireReader)R}. */
+  /** Returns a handle of type {@code (WireReader)R} that reads a struct whose record type is R. */
   private static MethodHandle structReader(MessageSchema schema)
       throws ReflectiveOperationException {
     MethodHandle build = LOOKUP.unreflectConstructor(schema.constructor());
@@ -56,7 +55,8 @@ final class CodecCompiler {
         build = MethodHandles.insertArguments(build, i, field.defaultValue());
       }
     }
-    // (fixed and tagged, in component order)R becomes (fixed..., Object[] tags, WireReader)R.
+    // Adapt the constructor from (fixed and tagged fields, in component order)R to (fixed...,
+    // Object[] tags, WireReader)R.
     build = pickTagged(schema, build);
     int fixedCount = schema.fixed().size();
     if (!schema.tagged().isEmpty()) {
@@ -106,7 +106,9 @@ final class CodecCompiler {
     return MethodHandles.permuteArguments(picked, methodType(schema.type(), shape), order);
   }
 
-  /** {@code (WireReader)T}, where T is the component's type. */
+  /**
+   * Returns a handle of type {@code (WireReader)T} that reads a field whose component type is T.
+   */
   private static MethodHandle fieldReader(MessageSchema schema, FieldSchema field)
       throws ReflectiveOperationException {
     MethodHandle read = valueReader(field.type(), field.nullable(), schema.flexible());
@@ -167,7 +169,10 @@ final class CodecCompiler {
     };
   }
 
-  /** {@code (Object, WireWriter)void}: the checks, the fixed fields, the tagged section. */
+  /**
+   * Returns a handle of type {@code (Object, WireWriter)void} that checks the fields absent from
+   * this version, then writes the fixed fields and the tagged fields.
+   */
   private static MethodHandle structWriter(MessageSchema schema)
       throws ReflectiveOperationException {
     List<MethodHandle> steps = new ArrayList<>();
@@ -205,7 +210,7 @@ final class CodecCompiler {
     return swapped(MethodHandles.filterArguments(write, 1, get));
   }
 
-  /** {@code (WireWriter, T)void}. */
+  /** Returns a handle of type {@code (WireWriter, T)void} that writes one value. */
   private static MethodHandle valueWriter(FieldType type, boolean nullable, boolean compact)
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
@@ -251,7 +256,8 @@ final class CodecCompiler {
   }
 
   /**
-   * Counts the fields that are not at their default; the common answer, none, is written at once.
+   * Returns a handle that counts and writes the tagged fields with non-default values. Usually
+   * there are none, and only the count is written.
    */
   private static MethodHandle tagWriter(MessageSchema schema) throws ReflectiveOperationException {
     MethodHandle count =
@@ -260,7 +266,7 @@ final class CodecCompiler {
       MethodHandle set = part("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
-      // (int, Object)int, then the count so far goes in front.
+      // sum has type (int, Object)int; the running count is folded in as its first argument.
       MethodHandle sum =
           MethodHandles.filterArguments(part("sum", int.class, int.class, int.class), 1, set);
       count = MethodHandles.foldArguments(sum, count);
@@ -284,7 +290,10 @@ final class CodecCompiler {
     return write.asType(methodType(void.class, WireWriter.class, Object.class));
   }
 
-  /** {@code (WireWriter, Object)void} to {@code (Object, WireWriter)void} and back. */
+  /**
+   * Swaps a handle's two arguments, converting between {@code (WireWriter, Object)void} and {@code
+   * (Object, WireWriter)void}.
+   */
   private static MethodHandle swapped(MethodHandle write) {
     MethodType type = write.type();
     return MethodHandles.permuteArguments(

@@ -6,15 +6,15 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codecs of a process, built when they are first asked for. Any thread may use it.
+ * A thread-safe cache of codecs, each created on first use.
  *
- * <p>A codec starts interpreted, which costs next to nothing to build, and is compiled on the
- * executor once it has been used often: a compiled one is several times as fast but takes
- * milliseconds to build, so start-up and rare requests never pay for it.
+ * <p>A codec starts out interpreted, which is cheap to create, and is compiled on the executor once
+ * it has been used often. A compiled codec is much faster but takes milliseconds to build, so
+ * startup and rare requests avoid that cost.
  */
 public final class Codecs {
 
-  /** After how many uses in one direction a codec is compiled, unless told otherwise. */
+  /** The default number of reads or writes after which a codec is compiled for that direction. */
   public static final int HOT_AFTER = 500;
 
   private final @Nullable Executor compiler;
@@ -27,29 +27,30 @@ public final class Codecs {
     this.hotAfter = hotAfter;
   }
 
-  /** Codecs that stay interpreted for ever: for tools and tests. */
+  /** Returns a cache whose codecs are never compiled, for tools and tests. */
   public static Codecs interpreted() {
     return new Codecs(null, Integer.MAX_VALUE);
   }
 
   /**
-   * Codecs that are compiled when they are hot.
+   * Returns a cache whose codecs are compiled once they are used often.
    *
-   * @param compiler runs the compilation, a few milliseconds of work per message and version;
-   *     {@code Runnable::run} makes the unlucky caller do it
-   * @param hotAfter after how many reads, or how many writes; see {@link #HOT_AFTER}
+   * @param compiler runs each compilation, which takes a few milliseconds per message type and
+   *     version; {@code Runnable::run} compiles on the calling thread
+   * @param hotAfter the number of reads or writes that triggers compilation; see {@link #HOT_AFTER}
    */
   public static Codecs compiling(Executor compiler, int hotAfter) {
     return new Codecs(compiler, hotAfter);
   }
 
   /**
-   * The codec of a message at a version.
+   * Returns the codec for a message type and version.
    *
-   * @param type a record with {@link Api} or {@link Versions}
-   * @throws IllegalArgumentException when the message has no such version
+   * @param type a record annotated with {@link Api} or {@link Versions}
+   * @throws IllegalArgumentException if the message has no such version
    */
-  @SuppressWarnings("unchecked") // an array under a type holds that type's codecs only
+  // each array contains only codecs for the type that it is keyed by
+  @SuppressWarnings("unchecked")
   public <T extends Record> Codec<T> of(Class<T> type, int version) {
     @Nullable Codec<?>[] versions = byType.get(type);
     Codec<?> known =
@@ -62,8 +63,8 @@ public final class Codecs {
     InterpretedCodec<T> interpreted = new InterpretedCodec<>(type, schema);
     Codec<T> built =
         compiler == null ? interpreted : new WarmingCodec<>(type, interpreted, compiler, hotAfter);
-    // Copied on write: readers see an old array or a new one, never a torn one. Two threads may
-    // build the same codec; both work.
+    // The array is copy-on-write, so readers never see a partial update. Two threads may build the
+    // same codec, which is harmless.
     byType.merge(
         type,
         withVersion(built, version, new Codec<?>[0]),

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The few loops and checks that a compiled codec is held together by. */
+/**
+ * The loops and checks that compiled codecs call. {@link CodecCompiler} looks these methods up by
+ * name.
+ */
 final class CompiledParts {
 
   private CompiledParts() {}
@@ -30,7 +33,10 @@ final class CompiledParts {
     return Collections.unmodifiableList(Arrays.asList(values));
   }
 
-  /** As {@link #readList}, for the replicas and partitions that large answers are full of. */
+  /**
+   * Reads an int32 array. This specializes {@link #readList} for the replica and partition lists
+   * that dominate large responses.
+   */
   static @Nullable List<Object> readInts(boolean compact, WireReader in) {
     int count = in.readIntArrayLength(compact);
     if (count <= 0) {
@@ -49,7 +55,7 @@ final class CompiledParts {
 
   static Object required(@Nullable Object value) {
     if (value == null) {
-      throw new DecodeException("null (expected: a value)");
+      throw new DecodeException("null value in a non-nullable field");
     }
     return value;
   }
@@ -62,8 +68,8 @@ final class CompiledParts {
   }
 
   /**
-   * All components' values, of which only those of tagged fields count. The defaults are shared:
-   * nobody writes to the result.
+   * Reads the tagged fields and returns an array indexed by component, in which only the tagged
+   * fields are meaningful. The result may be the shared defaults array and must not be modified.
    */
   static @Nullable Object[] readTags(
       MessageSchema schema, @Nullable Object[] defaults, WireReader in) {

@@ -7,16 +7,16 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * What a field is in a version that does not have it, and when its tag is missing.
+ * Sets a field's value for versions that lack the field, and for messages that omit its tag.
  *
- * <p>Without it: false, 0, the zero uuid, the empty string, bytes or list, a structure of defaults;
- * for records, null.
+ * <p>Without this annotation the default is false, 0, the zero UUID, an empty string, byte string
+ * or list, or a struct of defaults. Record batches default to null.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Default {
 
-  /** The value as text; {@code null} stands for null. */
+  /** Returns the default value as text; the string {@code "null"} means null. */
   String value();
 }

@@ -4,17 +4,17 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One field of a message at one version.
+ * The schema of one message field at one version.
  *
- * @param name the record component's name
- * @param index the component's place in the record
- * @param type what it is on the wire
- * @param present whether this version has it
- * @param nullable whether null may be written in this version
- * @param tag the number in the tagged section, or -1 for a field in the fixed part
- * @param defaultValue what it is when a version or a tagged section does not have it
- * @param ignorable whether a value that this version cannot carry may get lost
- * @param accessor reads it from the record
+ * @param name the name of the record component
+ * @param index the position of the component in the record
+ * @param type the wire type
+ * @param present whether the field exists in this version
+ * @param nullable whether the field may be null in this version
+ * @param tag the field's tag, or -1 if it is not a tagged field
+ * @param defaultValue the value used when the version lacks the field or its tag is omitted
+ * @param ignorable whether the value may be dropped silently when this version lacks the field
+ * @param accessor the record component's accessor
  */
 public record FieldSchema(
     String name,
@@ -27,7 +27,7 @@ public record FieldSchema(
     boolean ignorable,
     Method accessor) {
 
-  /** Whether it stands in the tagged section. */
+  /** Returns whether this is a tagged field. */
   public boolean isTagged() {
     return tag >= 0;
   }

@@ -1,38 +1,38 @@
 package io.castellan.kafka.protocol.schema;
 
-/** What a field is on the wire. */
+/** The wire type of a message field. */
 public sealed interface FieldType {
 
   /**
-   * The fewest bytes that a value takes, which bounds how many of them can follow.
+   * Returns the minimum encoded size of a value, which is used to validate array lengths.
    *
-   * @param flexible whether lengths are compact
+   * @param flexible whether lengths use the compact encoding
    */
   int leastBytes(boolean flexible);
 
-  /** A single value. */
+  /** A type that is neither an array nor a struct. */
   enum Scalar implements FieldType {
-    /** One byte; anything but zero is true. */
+    /** One byte; any nonzero value is true. */
     BOOLEAN(1, 1),
-    /** One byte, signed. */
+    /** A signed 8-bit integer. */
     INT8(1, 1),
-    /** Two bytes, signed. */
+    /** A signed 16-bit integer. */
     INT16(2, 2),
-    /** Two bytes, unsigned: an int in Java. */
+    /** An unsigned 16-bit integer, represented as an int in Java. */
     UINT16(2, 2),
-    /** Four bytes, signed. */
+    /** A signed 32-bit integer. */
     INT32(4, 4),
-    /** Eight bytes, signed. */
+    /** A signed 64-bit integer. */
     INT64(8, 8),
-    /** Eight bytes, IEEE 754. */
+    /** A 64-bit IEEE 754 floating-point number. */
     FLOAT64(8, 8),
-    /** Sixteen bytes. */
+    /** A 16-byte UUID. */
     UUID(16, 16),
-    /** UTF-8 behind an int16 or compact length. */
+    /** A UTF-8 string with an int16 or compact length prefix. */
     STRING(2, 1),
-    /** Bytes behind an int32 or compact length, copied when read. */
+    /** A byte string with an int32 or compact length prefix, copied when read. */
     BYTES(4, 1),
-    /** Record batches behind an int32 or compact length, never copied. */
+    /** Record batches with an int32 or compact length prefix, never copied. */
     RECORDS(4, 1);
 
     private final int leastBytes;
@@ -50,9 +50,9 @@ public sealed interface FieldType {
   }
 
   /**
-   * Any number of values behind an int32 or compact count.
+   * An array with an int32 or compact length prefix.
    *
-   * @param element what each of them is
+   * @param element the element type
    */
   record ArrayOf(FieldType element) implements FieldType {
     @Override
@@ -62,9 +62,9 @@ public sealed interface FieldType {
   }
 
   /**
-   * A structure of fields.
+   * A nested struct.
    *
-   * @param schema its fields, in the version of the message around it
+   * @param schema the struct's schema at the version of the enclosing message
    */
   record Struct(MessageSchema schema) implements FieldType {
     @Override

@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A field whose value may get lost: writing a version that does not have it is no error, whatever
- * its value is.
+ * Marks a field that may be dropped silently: writing a version that lacks the field succeeds even
+ * if its value is not the default.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

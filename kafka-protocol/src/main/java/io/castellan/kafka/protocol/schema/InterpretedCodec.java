@@ -12,8 +12,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the schema for every message. It costs nothing to build, it knows where it is when
- * something is wrong, and it is the oracle that the compiled codec is compared with.
+ * A codec that walks the schema for every message. It is cheap to create, reports the path of a
+ * malformed field, and is the reference implementation that the compiled codec is tested against.
  */
 final class InterpretedCodec<T extends Record> implements Codec<T> {
 
@@ -55,7 +55,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     return schema.construct(values);
   }
 
-  /** Reads so many tagged fields into the values, passing over what this version does not know. */
+  /** Reads {@code count} tagged fields into {@code values}, skipping unknown tags. */
   static void readTags(MessageSchema schema, @Nullable Object[] values, int count, WireReader in) {
     for (int left = count; left != 0; left--) {
       int tag = in.readUnsignedVarint();
@@ -72,15 +72,19 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
               : readField(schema, field, in);
       if (in.position() != end) {
         throw new DecodeException(
-                "length: " + size + " (expected: " + (size + in.position() - end) + ")")
+                "wrong tagged field size: "
+                    + size
+                    + " (expected: "
+                    + (size + in.position() - end)
+                    + ")")
             .in(field.name());
       }
     }
   }
 
   /**
-   * A structure that may be null has a mark before it: a byte, which is -1 for null, but in the
-   * tagged section 0. For one that is there it is 1 in both.
+   * Reads a nullable struct in a tagged field. A nullable struct is preceded by a marker that is 1
+   * if the struct is present. The null marker is -1 in a regular field but 0 in a tagged field.
    */
   private static @Nullable Object readTagged(
       MessageSchema struct, FieldSchema field, WireReader in) {
@@ -103,7 +107,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     try {
       Object value = readValue(field.type(), field.nullable(), schema.flexible(), in);
       if (value == null && !field.nullable()) {
-        throw new DecodeException("null (expected: a value)");
+        throw new DecodeException("null value in a non-nullable field");
       }
       return value;
     } catch (DecodeException e) {
@@ -149,7 +153,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
       try {
         Object value = readValue(element, false, compact, in);
         if (value == null) {
-          throw new DecodeException("null (expected: a value)");
+          throw new DecodeException("null array element");
         }
         values.add(value);
       } catch (DecodeException e) {
@@ -175,7 +179,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
   static void requireDefault(MessageSchema schema, FieldSchema field, @Nullable Object value) {
     if (!Objects.equals(value, field.defaultValue())) {
       throw new IllegalArgumentException(
-          schema + ": " + field.name() + ": a value (expected: the default)");
+          schema + ": " + field.name() + ": this version does not support a non-default value");
     }
   }
 
@@ -189,7 +193,10 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     return count;
   }
 
-  /** Writes the tagged fields that do not have their default; their count has been written. */
+  /**
+   * Writes the tagged fields that have non-default values. The caller has already written their
+   * count.
+   */
   static void writeTags(MessageSchema schema, Object message, WireWriter out) {
     for (FieldSchema field : schema.tagged()) {
       Object value = value(field, message);
@@ -215,10 +222,10 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
 
   static IllegalArgumentException unexpectedNull(MessageSchema schema, FieldSchema field) {
     return new IllegalArgumentException(
-        schema + ": " + field.name() + ": null (expected: a value)");
+        schema + ": " + field.name() + ": null value in a non-nullable field");
   }
 
-  @SuppressWarnings("NullAway") // writeField refuses null where the type has none
+  @SuppressWarnings("NullAway") // writeField rejects null for non-nullable fields
   private static void writeValue(
       FieldType type, boolean nullable, boolean compact, @Nullable Object value, WireWriter out) {
     if (type instanceof FieldType.ArrayOf array) {
@@ -235,7 +242,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     }
   }
 
-  @SuppressWarnings("NullAway") // only the last three types know null
+  @SuppressWarnings("NullAway") // only STRING, BYTES and RECORDS values can be null
   private static void writeScalar(
       FieldType.Scalar type, boolean compact, @Nullable Object value, WireWriter out) {
     switch (type) {
@@ -293,7 +300,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     try {
       return field.accessor().invoke(message);
     } catch (IllegalAccessException | InvocationTargetException e) {
-      throw new IllegalStateException(field.name() + ": its accessor fails", e);
+      throw new IllegalStateException(field.name() + ": failed to invoke the record accessor", e);
     }
   }
 }

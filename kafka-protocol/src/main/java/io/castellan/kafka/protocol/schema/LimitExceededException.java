@@ -1,19 +1,19 @@
 package io.castellan.kafka.protocol.schema;
 
 /**
- * A message is larger than the limit that the caller set for reading or writing it. It may be
- * well-formed, so this is no {@code DecodeException}. Never thrown unless a limit was set.
+ * Thrown when a message exceeds a read or write limit that the caller has set. The message may be
+ * well-formed, so this is not a {@code DecodeException}.
  */
 public final class LimitExceededException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What was counted. */
+  /** Identifies the limit that was exceeded. */
   public enum Limit {
-    /** See {@link ReadLimits#maxEntries}. */
+    /** The number of array elements and tagged fields; see {@link ReadLimits#maxEntries}. */
     ENTRIES,
-    /** See {@link ReadLimits#maxCopiedBytes}. */
+    /** The total size of strings and byte fields; see {@link ReadLimits#maxCopiedBytes}. */
     COPIED_BYTES,
-    /** The encoded bytes of a message, without its records. */
+    /** The encoded size of a message, excluding record batches. */
     WRITTEN_BYTES
   }
 
@@ -21,17 +21,16 @@ public final class LimitExceededException extends RuntimeException {
   private final int max;
 
   LimitExceededException(Limit limit, int max) {
-    super(limit + ": more than " + max, null, false, false);
+    super(limit + " limit exceeded: the maximum is " + max, null, false, false);
     this.limit = limit;
     this.max = max;
   }
 
-  /** Which limit was exceeded. */
   public Limit limit() {
     return limit;
   }
 
-  /** The value of that limit. */
+  /** Returns the value of the limit that was exceeded. */
   public int max() {
     return max;
   }

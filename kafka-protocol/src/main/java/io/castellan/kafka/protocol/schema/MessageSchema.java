@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message or a structure inside one, at one version, as data: what {@link SchemaReader} finds in
- * a record's declaration, and what both codecs work from. Immutable.
+ * The immutable schema of a message or nested struct at one version. {@link SchemaReader} derives
+ * it from a record's declaration, and both the interpreted and the compiled codec use it.
  */
 public final class MessageSchema {
 
@@ -50,57 +50,58 @@ public final class MessageSchema {
   }
 
   /**
-   * The schema of a message at a version.
+   * Returns the schema of a message at a version.
    *
-   * @param type a record with {@link Api} or {@link Versions}
-   * @throws IllegalArgumentException when the message has no such version, or its declaration
-   *     contradicts itself
+   * @param type a record annotated with {@link Api} or {@link Versions}
+   * @throws IllegalArgumentException if the message has no such version or its declaration is
+   *     invalid
    */
   public static MessageSchema of(Class<? extends Record> type, int version) {
     return SchemaReader.read(type, version);
   }
 
-  /** The record that carries the values. */
+  /** Returns the record class that represents the message. */
   public Class<? extends Record> type() {
     return type;
   }
 
-  /** The version of the message. */
+  /** Returns the message version. */
   public short version() {
     return version;
   }
 
-  /** Whether lengths are compact and a tagged section ends the structure (KIP-482). */
+  /** Returns whether this version uses compact lengths and tagged fields (KIP-482). */
   public boolean flexible() {
     return flexible;
   }
 
   /**
-   * One for each component of the record, in its order; also those that this version does not have.
+   * Returns one field per record component, in declaration order, including fields absent from this
+   * version.
    */
   public List<FieldSchema> fields() {
     return fields;
   }
 
-  /** The fields of the fixed part, in wire order. */
+  /** Returns this version's non-tagged fields, in wire order. */
   public List<FieldSchema> fixed() {
     return fixed;
   }
 
-  /** The fields of the tagged section, by ascending tag. */
+  /** Returns this version's tagged fields, in ascending tag order. */
   public List<FieldSchema> tagged() {
     return tagged;
   }
 
   /**
-   * The fields that this version lacks, and that must have their default because their loss would
-   * matter.
+   * Returns the fields that are absent from this version and not {@link Ignorable}. They must have
+   * their default values when the message is written.
    */
   public List<FieldSchema> unwritable() {
     return unwritable;
   }
 
-  /** The field behind a tag; null when this version does not know the tag. */
+  /** Returns the field with the given tag, or null if this version has no such tag. */
   public @Nullable FieldSchema tagged(int tag) {
     for (FieldSchema field : tagged) {
       if (field.tag() == tag) {
@@ -110,12 +111,12 @@ public final class MessageSchema {
     return null;
   }
 
-  /** The fewest bytes that it takes on the wire. */
+  /** Returns the minimum encoded size in bytes. */
   public int leastBytes() {
     return leastBytes;
   }
 
-  /** The default of every component, in a new array. */
+  /** Returns a new array with the default value of every component. */
   @Nullable Object[] defaults() {
     @Nullable Object[] values = new @Nullable Object[fields.size()];
     for (FieldSchema field : fields) {
@@ -124,7 +125,7 @@ public final class MessageSchema {
     return values;
   }
 
-  /** The record's canonical constructor. */
+  /** Returns the record's canonical constructor. */
   Constructor<?> constructor() {
     return constructor;
   }
@@ -134,11 +135,13 @@ public final class MessageSchema {
     try {
       return constructor.newInstance(values);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(this + ": its constructor fails", e);
+      throw new IllegalStateException(this + ": failed to invoke the record constructor", e);
     }
   }
 
-  /** The record's name inside the class of its API, such as {@code Fetch.Request}. */
+  /**
+   * Returns the record's name qualified by its enclosing classes, such as {@code Fetch.Request}.
+   */
   public String name() {
     Class<?> outer = type.getEnclosingClass();
     String prefix = "";

@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The first version in which a field that is {@code @Nullable} in Java may be null on the wire.
- * Without it all versions allow that.
+ * Declares the first version in which a {@code @Nullable} field may be null on the wire. Without
+ * this annotation it may be null in all versions.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface NullableSince {
 
-  /** The version, inclusive. */
+  /** Returns the first nullable version, inclusive. */
   int value();
 }

@@ -10,17 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole frame to be sent, length included: one buffer, and the records that go between its bytes.
- * Owned by one holder at a time, who calls {@link #transferTo} or {@link #release}, once, or {@link
- * #whole} before it.
+ * A complete outgoing frame, including its length prefix: one buffer of encoded fields, plus the
+ * record batches to insert at positions within it. The frame has a single owner, which must dispose
+ * of it exactly once: with {@link #transferTo}, with {@link #release}, or by taking a non-null
+ * buffer from {@link #whole}.
  */
 public final class OutboundFrame {
 
   /**
-   * Records and their place.
+   * Record batches to insert into the frame without copying.
    *
-   * @param position the buffer's index that they come before
-   * @param records what is sent there
+   * @param position the buffer index at which the batches are inserted
    */
   record Inset(int position, RecordsPayload records) {}
 
@@ -35,12 +35,12 @@ public final class OutboundFrame {
   }
 
   /**
-   * Writes the answer to a request.
+   * Serializes a response into a frame.
    *
-   * @param version the version of the request that is answered
-   * @param codec of the response at that version
-   * @throws RuntimeException when the message cannot be written; then its records still belong to
-   *     the caller
+   * @param version the version of the corresponding request
+   * @param codec the response codec for that version
+   * @throws RuntimeException if the message cannot be written, in which case the caller still owns
+   *     its record batches
    */
   public static <T extends Record> OutboundFrame response(
       ByteBufAllocator allocator,
@@ -53,11 +53,12 @@ public final class OutboundFrame {
   }
 
   /**
-   * Writes a response of limited size.
+   * Serializes a response into a frame, with a size limit.
    *
-   * @param maxBytes how large it may be, not counting records and shared buffers; checked after
-   *     each element of an array
-   * @throws LimitExceededException when it is larger; then its records still belong to the caller
+   * @param maxBytes the maximum size, excluding record batches and shared buffers; checked after
+   *     each array element
+   * @throws LimitExceededException if the response is too large, in which case the caller still
+   *     owns its record batches
    */
   public static <T extends Record> OutboundFrame response(
       ByteBufAllocator allocator,
@@ -78,11 +79,11 @@ public final class OutboundFrame {
   }
 
   /**
-   * Writes a request.
+   * Serializes a request into a frame.
    *
-   * @param codec of the request at the header's version
-   * @throws RuntimeException when the message cannot be written; then its records still belong to
-   *     the caller
+   * @param codec the request codec for the header's API version
+   * @throws RuntimeException if the message cannot be written, in which case the caller still owns
+   *     its record batches
    */
   public static <T extends Record> OutboundFrame request(
       ByteBufAllocator allocator, RequestHeader header, Codec<T> codec, T body) {
@@ -96,7 +97,7 @@ public final class OutboundFrame {
     }
   }
 
-  /** A frame of bytes that are no message: the tokens of SASL before Kafka 1.0. */
+  /** Returns a frame of raw bytes with no header, as used for SASL tokens before Kafka 1.0. */
   public static OutboundFrame of(ByteBufAllocator allocator, byte[] content) {
     ByteBuf buffer = allocator.buffer(Integer.BYTES + content.length);
     buffer.writeInt(content.length).writeBytes(content);
@@ -114,7 +115,7 @@ public final class OutboundFrame {
     if (size > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
           codec.schema()
-              + ": frame of "
+              + ": frame is too large: "
               + size
               + " bytes (expected: <= "
               + Integer.MAX_VALUE
@@ -124,27 +125,27 @@ public final class OutboundFrame {
     return new OutboundFrame(buffer, writer.insets(), (int) size);
   }
 
-  /** The bytes on the wire, with the four of the length. */
+  /** Returns the size of the frame on the wire, including the four-byte length prefix. */
   public int sizeInBytes() {
     return sizeInBytes;
   }
 
   /**
-   * Hands everything over if it is one buffer.
+   * Transfers ownership of the frame if it consists of a single buffer.
    *
-   * @return the buffer, which is then the receiver's to release; null when there are records, and
-   *     nothing has been handed over
+   * @return the buffer, which the caller must release, or null if the frame contains record batches
+   *     and nothing was transferred
    */
   public @Nullable ByteBuf whole() {
     return insets.isEmpty() ? buffer : null;
   }
 
   /**
-   * Hands everything over, in wire order.
+   * Transfers ownership of all parts of the frame, in wire order. On failure, nothing is added to
+   * the list and all parts are released.
    *
-   * @param parts receives {@code ByteBuf}s and what the records become, see {@link
-   *     RecordsPayload#transfer}; each is then the receiver's to release. If that fails it receives
-   *     nothing, and all is released
+   * @param parts receives {@code ByteBuf}s and the results of {@link RecordsPayload#transfer}; the
+   *     caller must release each of them
    */
   public void transferTo(List<Object> parts) {
     int before = parts.size();
@@ -186,7 +187,7 @@ public final class OutboundFrame {
     }
   }
 
-  /** Gives everything up, unsent. */
+  /** Releases the frame and its record batches without sending them. */
   public void release() {
     buffer.release();
     for (Inset inset : insets) {

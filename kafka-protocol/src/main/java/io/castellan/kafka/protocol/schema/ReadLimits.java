@@ -1,15 +1,17 @@
 package io.castellan.kafka.protocol.schema;
 
 /**
- * How much one message may make its reader allocate, for a server that reads from untrusted peers.
- * Beyond a limit, reading fails with a {@link LimitExceededException} before the allocation.
+ * Limits the memory that decoding one message may allocate, for a server that reads from untrusted
+ * peers. Decoding fails with a {@link LimitExceededException} before an allocation would exceed a
+ * limit.
  *
- * @param maxEntries array elements and tagged fields, over the whole message
- * @param maxCopiedBytes strings and byte fields together; records are not copied and do not count
- * @param countsIntegers whether the elements of int32 arrays are entries. They are where they name
- *     partitions, each of which causes work, and need not be where they list replicas
+ * @param maxEntries the maximum total number of array elements and tagged fields in the message
+ * @param maxCopiedBytes the maximum total size of strings and byte fields; record batches are not
+ *     copied and do not count
+ * @param countsIntegers whether elements of int32 arrays count as entries. They should when they
+ *     are partition indexes, each of which causes work, and need not when they are replica lists
  */
 public record ReadLimits(int maxEntries, int maxCopiedBytes, boolean countsIntegers) {
-  /** No limit but {@link WireReader#MAX_ELEMENTS}, which always applies. */
+  /** No limits other than {@link WireReader#MAX_ELEMENTS}, which always applies. */
   public static final ReadLimits NONE = new ReadLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, false);
 }

@@ -3,33 +3,36 @@ package io.castellan.kafka.protocol.schema;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Record batches on their way through a message, without a copy: a slice of a buffer, or a region
- * of a file, or a stream of what is made only while it is sent.
+ * Record batches that a message carries without copying them: a buffer slice, a file region, or a
+ * stream that is produced as it is sent.
  *
- * <p>Owner of the bytes: whoever holds the message. A payload that was read is a view of the frame
- * and needs no release; keep it longer by retaining its buffer. A payload that is handed to a
- * {@link WireWriter} still belongs to the caller until the frame is finished; then it belongs to
- * the {@link OutboundFrame}, which sends or releases it exactly once.
+ * <p>The holder of the message owns the payload. A decoded payload is a view of the frame and needs
+ * no release; retain its buffer to keep it longer. A payload passed to a {@link WireWriter} belongs
+ * to the caller until the frame is complete. It then belongs to the {@link OutboundFrame}, which
+ * sends or releases it exactly once.
  */
 public interface RecordsPayload {
 
-  /** The number of bytes that {@link #transfer} will put on the wire; it never changes. */
+  /** Returns the number of bytes that {@link #transfer} sends. The value never changes. */
   int sizeInBytes();
 
   /**
-   * Hands the bytes over to a channel, once. If that fails they still belong to the caller.
+   * Transfers ownership of the bytes so that they can be written to a channel. May be called once;
+   * if it fails, the caller still owns the payload.
    *
-   * @param frameBytes how many bytes of records the frame has in all: what is read into memory for
-   *     it stays there until the peer has taken it
-   * @return a {@code ByteBuf} or a Netty {@code FileRegion}, of exactly {@link #sizeInBytes} bytes,
-   *     which the receiver releases; or a {@link RecordsStream} of that many
+   * @param frameBytes the total size of the record batches in the frame; any of them that are read
+   *     into memory stay there until the peer has received them
+   * @return a {@code ByteBuf}, a Netty {@code FileRegion} or a {@link RecordsStream} of exactly
+   *     {@link #sizeInBytes} bytes, which the receiver must release
    */
   Object transfer(int frameBytes);
 
-  /** Gives the bytes up unsent, instead of {@link #transfer}. */
+  /** Releases the payload without sending it, as an alternative to {@link #transfer}. */
   void release();
 
-  /** A payload over the readable bytes of a buffer; the buffer is released with it. */
+  /**
+   * Returns a payload of the buffer's readable bytes. Releasing the payload releases the buffer.
+   */
   static BufferedRecords of(ByteBuf buffer) {
     return new BufferedRecords(buffer);
   }

@@ -4,24 +4,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are sent part by part, so that an answer need not be in memory as a whole, or so
- * that others can be served between the parts. Whoever sends it asks for the next part when the one
- * before has left.
+ * Record batches that are sent in parts, so that a response need not be fully in memory and other
+ * connections can be served between parts. The sender requests each part after it has written the
+ * previous one.
  */
 public interface RecordsStream {
 
-  /** How many bytes all parts have together; it never changes. */
+  /** Returns the total size of all parts. The value never changes. */
   int sizeInBytes();
 
   /**
-   * Asks for the next part. Not to be called again before the last one has come.
+   * Requests the next part. Must not be called again until that part has been delivered. The parts
+   * add up to {@link #sizeInBytes}.
    *
-   * @param onPart told, on any thread and once, the next bytes, in a {@code ByteBuf} or a Netty
-   *     {@code FileRegion}, which is then its own to release; or null if they cannot be had, and
-   *     the stream is broken. Parts come until their sizes sum up to {@link #sizeInBytes}
+   * @param onPart called once, on any thread, with a {@code ByteBuf} or Netty {@code FileRegion}
+   *     that it must release, or with null if the stream has failed
    */
   void next(Consumer<@Nullable Object> onPart);
 
-  /** Lets go of what the stream holds, sent to the end or not. No part may be awaited any more. */
+  /**
+   * Releases the stream's resources, whether or not it was fully sent. Must not be called while a
+   * part is pending.
+   */
   void release();
 }

@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a record's declaration: its components, their types and their annotations. */
+/**
+ * Derives a {@link MessageSchema} from a record's components, their types and their annotations.
+ */
 final class SchemaReader {
 
   private final short version;
@@ -35,14 +37,21 @@ final class SchemaReader {
       return read(type, version, versions.first(), versions.last(), versions.flexibleSince());
     }
     throw new IllegalArgumentException(
-        type.getName() + ": no message (expected: @Api or @Versions)");
+        type.getName() + " is not a message: it has no @Api or @Versions annotation");
   }
 
   private static MessageSchema read(
       Class<? extends Record> type, int version, int first, int last, int flexibleSince) {
     if (version < first || version > last) {
       throw new IllegalArgumentException(
-          type.getName() + ": version: " + version + " (expected: " + first + " to " + last + ")");
+          type.getName()
+              + ": unsupported version: "
+              + version
+              + " (expected: "
+              + first
+              + " to "
+              + last
+              + ")");
     }
     return new SchemaReader((short) version, version >= flexibleSince).struct(type);
   }
@@ -117,7 +126,8 @@ final class SchemaReader {
     if (generic instanceof Class<?> nested && nested.isRecord()) {
       return new FieldType.Struct(struct(nested.asSubclass(Record.class)));
     }
-    throw contradiction(component, "type: " + generic + " (expected: one that the wire has)");
+    throw contradiction(
+        component, "unsupported field type: " + generic + " (expected: a Kafka protocol type)");
   }
 
   private static @Nullable Object defaultValue(FieldType type, @Nullable String text) {

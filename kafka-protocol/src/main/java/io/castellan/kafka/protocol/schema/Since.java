@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The first version that has this field. Without it the field is there from the message's first
- * version on.
+ * Declares the first version that has this field. Without this annotation the field exists from the
+ * message's first version.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Since {
 
-  /** The version, inclusive. */
+  /** Returns the first version that has the field. */
   int value();
 }

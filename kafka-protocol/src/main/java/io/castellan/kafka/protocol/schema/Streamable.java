@@ -1,10 +1,13 @@
 package io.castellan.kafka.protocol.schema;
 
 /**
- * Records that a transport sends from their file, where it can. Where it cannot, because they must
- * be encrypted on the way, they are read part by part.
+ * File-backed record batches that are normally sent with zero copy, but can be read part by part
+ * when they must be encrypted.
  */
 public interface Streamable {
-  /** The same records as a stream of buffers, which takes over what this held. */
+  /**
+   * Returns the record batches as a stream of buffers. The stream takes ownership of this object's
+   * resources.
+   */
   RecordsStream stream();
 }

@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Puts a field into the tagged section at the end of its structure, where it costs nothing while it
- * has its default (KIP-482).
+ * Declares a tagged field (KIP-482). It is written at the end of its struct, and only if it has a
+ * non-default value.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Tag {
 
-  /** The number that stands before the field on the wire. */
+  /** Returns the tag that identifies the field on the wire. */
   int value();
 }

@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The first version that no longer has this field. Without it the field is there up to the
- * message's last version.
+ * Declares the first version that no longer has this field. Without this annotation the field
+ * exists up to the message's latest version.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Until {
 
-  /** The version, exclusive. */
+  /** Returns the first version that lacks the field. */
   int value();
 }

@@ -7,23 +7,23 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The versions of a message that belongs to no API, such as one that is stored as a record or
- * carried inside another message.
+ * Declares the versions of a message that belongs to no API, such as one that is stored in a record
+ * or embedded in another message.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Versions {
 
-  /** A version that does not come. */
+  /** A value above every valid version, meaning that no version is flexible. */
   int NEVER = Short.MAX_VALUE + 1;
 
-  /** The first version, inclusive. */
+  /** Returns the oldest version, inclusive. */
   int first() default 0;
 
-  /** The last version, inclusive. */
+  /** Returns the latest version, inclusive. */
   int last();
 
-  /** The first version with compact lengths and tagged fields (KIP-482). */
+  /** Returns the first version with compact lengths and tagged fields (KIP-482). */
   int flexibleSince() default NEVER;
 }

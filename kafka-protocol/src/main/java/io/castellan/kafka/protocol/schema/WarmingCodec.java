@@ -6,21 +6,25 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Interpreted until it has been used often, or for much, compiled from then on, each direction for
- * itself: a server reads most requests and writes most responses.
+ * A codec that is interpreted until it has processed enough messages or bytes, and compiled
+ * afterwards. Reading and writing are compiled separately, because a server mostly reads requests
+ * and writes responses.
  *
- * <p>The counters are plain fields that threads race on: a lost count delays the compilation by one
- * use. Should two threads reach the threshold at once, both ask for it, and the second handle
- * replaces an equal one.
+ * <p>The counters are deliberately unsynchronized: a lost update only delays compilation. If two
+ * threads reach the threshold together, both compile, and the second handle replaces an equivalent
+ * one.
  */
 final class WarmingCodec<T extends Record> implements Codec<T> {
 
-  /** The frame's length, and a header with some tagged fields. */
+  /** Allowance for the frame's length prefix and a header with a few tagged fields. */
   private static final int FRAME_OVERHEAD = 16;
 
   private static final int MOST_EXPECTED_BYTES = 1 << 20;
 
-  /** A message that is as long as many counts for many. */
+  /**
+   * A message counts as one extra use per this many bytes, so that large messages trigger
+   * compilation sooner.
+   */
   private static final int BYTES_OF_ONE_USE = 1024;
 
   private final Class<T> type;
@@ -62,8 +66,8 @@ final class WarmingCodec<T extends Record> implements Codec<T> {
     try {
       return type.cast((Object) compiled.invokeExact(in));
     } catch (DecodeException e) {
-      // The handle does not know which field it was in. Read again the slow way, which does: this
-      // connection ends here.
+      // The compiled handle cannot identify the malformed field, so decode again with the
+      // interpreted codec. The cost does not matter, because the connection will be closed.
       in.rewind(start);
       interpreted.read(in);
       throw e;
@@ -90,7 +94,8 @@ final class WarmingCodec<T extends Record> implements Codec<T> {
         throw unchecked(e);
       }
     }
-    // Rises at once, falls slowly: messages of one kind tend to have one size.
+    // The size estimate rises immediately and decays slowly, since messages of one type tend to
+    // have similar sizes.
     int written = out.buffer().writerIndex() - start + FRAME_OVERHEAD;
     expectedBytes = Math.max(written, expectedBytes - (expectedBytes >> 4));
   }

@@ -9,23 +9,26 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's primitives, read from a buffer. One per message; of the thread that reads it.
+ * Reads Kafka's primitive types from a buffer. An instance reads one message and is confined to one
+ * thread.
  *
- * <p>Nothing is allocated on the word of the sender: a length is first compared with the bytes that
- * remain, a count also with {@link #MAX_ELEMENTS} over all arrays of the message. So what a frame
- * of n bytes makes us allocate is at most a small multiple of n. A server bounds it further with
- * {@link ReadLimits}.
+ * <p>Lengths from the sender are validated before any allocation: every length against the
+ * remaining bytes, and array lengths also against {@link #MAX_ELEMENTS} for the whole message. A
+ * frame therefore causes at most a small multiple of its size to be allocated. A server can set
+ * tighter bounds with {@link ReadLimits}.
  */
 public final class WireReader {
 
   /**
-   * How many elements all arrays of one message may have together. The largest real one is the
-   * controller's UpdateMetadata for a full cluster: 200,000 partitions with some eight list
-   * elements each.
+   * The maximum total number of array elements in one message. The largest legitimate message is a
+   * full UpdateMetadata request for 200,000 partitions, with about eight array elements each.
    */
   public static final int MAX_ELEMENTS = 1 << 22;
 
-  /** So many bytes are at most 32767 again when they are written, even if none of them is UTF-8. */
+  /**
+   * A string of up to this many bytes re-encodes to at most 32767 bytes, even if every byte is
+   * invalid UTF-8.
+   */
   private static final int LONGEST_SAFE_TEXT = Short.MAX_VALUE / 3;
 
   private final ByteBuf in;
@@ -34,28 +37,30 @@ public final class WireReader {
   private int entries;
   private int copiedBytes;
 
-  /** Reads from the buffer's reader index on; the buffer stays the caller's. */
+  /**
+   * Creates a reader that starts at the buffer's reader index. The caller still owns the buffer.
+   */
   public WireReader(ByteBuf in) {
     this(in, ReadLimits.NONE);
   }
 
-  /** Reads within limits; see {@link #WireReader(ByteBuf)}. */
+  /** Creates a reader that enforces the given limits; see {@link #WireReader(ByteBuf)}. */
   public WireReader(ByteBuf in, ReadLimits limits) {
     this.in = in;
     this.limits = limits;
   }
 
-  /** How many entries have been counted against {@link ReadLimits#maxEntries}. */
+  /** Returns the number of entries counted against {@link ReadLimits#maxEntries}. */
   public int entries() {
     return entries;
   }
 
-  /** How many bytes have been counted against {@link ReadLimits#maxCopiedBytes}. */
+  /** Returns the number of bytes counted against {@link ReadLimits#maxCopiedBytes}. */
   public int copiedBytes() {
     return copiedBytes;
   }
 
-  /** The number of bytes that have not been read. */
+  /** Returns the number of unread bytes. */
   public int remaining() {
     return in.readableBytes();
   }
@@ -64,7 +69,7 @@ public final class WireReader {
     return in.readerIndex();
   }
 
-  /** Starts again at a position where it has been. */
+  /** Returns to an earlier position and resets the limit counters. */
   void rewind(int position) {
     in.readerIndex(position);
     elementsLeft = MAX_ELEMENTS;
@@ -116,9 +121,9 @@ public final class WireReader {
   }
 
   /**
-   * Reads seven bits per byte, the lowest first.
+   * Reads an unsigned varint: seven bits per byte, least significant group first.
    *
-   * @return the value as unsigned: negative for one of 2^31 or more
+   * @return the value, which is negative if it is 2^31 or more
    */
   public int readUnsignedVarint() {
     byte first = readByte();
@@ -133,74 +138,77 @@ public final class WireReader {
         return value;
       }
     }
-    throw new DecodeException("varint: more than 5 bytes (expected: <= 5)");
+    throw new DecodeException("varint is longer than 5 bytes");
   }
 
-  /** Reads text behind an int16 length, where -1 is null. */
+  /** Reads a string with an int16 length prefix, where -1 means null. */
   public @Nullable String readString() {
     return text(readShort());
   }
 
-  /** Reads text behind a varint of its length plus one, where 0 is null. */
+  /** Reads a compact string, whose prefix is a varint of the length plus one; 0 means null. */
   public @Nullable String readCompactString() {
     return text(compactLength());
   }
 
-  /** Reads bytes behind an int32 length, where -1 is null. */
+  /** Reads bytes with an int32 length prefix, where -1 means null. */
   public @Nullable Bytes readBytes() {
     return bytes(readInt());
   }
 
-  /** Reads bytes behind a varint of their length plus one, where 0 is null. */
+  /** Reads compact bytes, whose prefix is a varint of the length plus one; 0 means null. */
   public @Nullable Bytes readCompactBytes() {
     return bytes(compactLength());
   }
 
-  /** Reads records behind an int32 length, where -1 is null, as a view of the buffer. */
+  /**
+   * Reads record batches with an int32 length prefix, where -1 means null. The result is a view of
+   * the buffer.
+   */
   public @Nullable RecordsPayload readRecords() {
     return records(readInt());
   }
 
   /**
-   * Reads records behind a varint of their length plus one, where 0 is null, as a view of the
-   * buffer.
+   * Reads record batches with a compact length prefix, where 0 means null. The result is a view of
+   * the buffer.
    */
   public @Nullable RecordsPayload readCompactRecords() {
     return records(compactLength());
   }
 
   /**
-   * Reads the int32 count of an array.
+   * Reads an int32 array length.
    *
-   * @param leastElementBytes the fewest bytes that an element takes
-   * @return the count, or -1 for null
+   * @param leastElementBytes the minimum encoded size of an element, used to validate the length
+   * @return the length, or -1 for a null array
    */
   public int readArrayLength(int leastElementBytes) {
     return count(readInt(), leastElementBytes, true);
   }
 
   /**
-   * Reads the compact count of an array.
+   * Reads a compact array length.
    *
-   * @param leastElementBytes the fewest bytes that an element takes
-   * @return the count, or -1 for null
+   * @param leastElementBytes the minimum encoded size of an element, used to validate the length
+   * @return the length, or -1 for a null array
    */
   public int readCompactArrayLength(int leastElementBytes) {
     return count(compactLength(), leastElementBytes, true);
   }
 
-  /** Reads the count of an array of int32; -1 for null. */
+  /** Reads the length of an int32 array, or -1 for a null array. */
   int readIntArrayLength(boolean compact) {
     return count(compact ? compactLength() : readInt(), Integer.BYTES, limits.countsIntegers());
   }
 
-  /** Reads the size of a tagged field, which must lie within what remains. */
+  /** Reads the size of a tagged field and checks it against the remaining bytes. */
   public int readTagSize() {
     addEntries(1);
     return checked(readUnsignedVarint(), in.readableBytes());
   }
 
-  /** Passes over bytes that nobody here understands. */
+  /** Skips the given number of bytes, such as the value of an unknown tag. */
   public void skip(int bytes) {
     need(bytes);
     in.skipBytes(bytes);
@@ -222,8 +230,9 @@ public final class WireReader {
     addCopiedBytes(length);
     String text = in.toString(in.readerIndex(), length, StandardCharsets.UTF_8);
     if (length > LONGEST_SAFE_TEXT && ByteBufUtil.utf8Bytes(text) > Short.MAX_VALUE) {
-      // A byte that is no UTF-8 became U+FFFD, of three bytes: what was read could not be written.
-      throw new DecodeException("text: " + length + " bytes (expected: UTF-8)");
+      // Each invalid UTF-8 byte was decoded as U+FFFD, which encodes to three bytes, so this string
+      // would be too long to serialize again.
+      throw new DecodeException("invalid string: " + length + " bytes (expected: UTF-8)");
     }
     in.skipBytes(length);
     return text;

@@ -9,18 +9,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's primitives, written to a buffer. One per message; of the thread that writes it.
+ * Writes Kafka's primitive types to a buffer. An instance writes one message and is confined to one
+ * thread.
  *
- * <p>Records are not copied into the buffer: only their length is, and their place is remembered,
- * so that {@link OutboundFrame} can send them between two slices of it. Until then they stay the
- * caller's, also when writing fails half-way.
+ * <p>Record batches are not copied into the buffer. Only their length is written and their position
+ * is recorded, so that {@link OutboundFrame} can send them between two slices of the buffer. The
+ * caller owns them until then, even if writing fails.
  */
 public final class WireWriter {
 
-  /** What is shorter is copied: a part of its own in a frame costs more. */
+  /**
+   * Shared buffers smaller than this are copied, which is cheaper than sending them as a separate
+   * part of the frame.
+   */
   private static final int LEAST_SHARED_BYTES = 4096;
 
-  /** From this size on Netty grows a buffer in equal steps, which takes quadratic time. */
+  /** Above this size Netty grows a buffer in fixed steps, which takes quadratic time. */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
 
   private final ByteBuf out;
@@ -29,7 +33,7 @@ public final class WireWriter {
   private final List<OutboundFrame.Inset> insets = new ArrayList<>(0);
   private int openTags;
 
-  /** Appends to a buffer, which stays the caller's. */
+  /** Creates a writer that appends to a buffer. The caller still owns the buffer. */
   public WireWriter(ByteBuf out) {
     this(out, false);
   }
@@ -39,8 +43,11 @@ public final class WireWriter {
   }
 
   /**
-   * @param framed whether a frame is made of the buffer and what goes between its bytes
-   * @param maxBytes see {@link #checkSize}
+   * Creates a writer with a size limit.
+   *
+   * @param framed whether the output becomes an {@link OutboundFrame}, which can include buffers
+   *     without copying them
+   * @param maxBytes the limit that {@link #checkSize} enforces
    */
   WireWriter(ByteBuf out, boolean framed, int maxBytes) {
     this.out = out;
@@ -49,9 +56,10 @@ public final class WireWriter {
   }
 
   /**
-   * Called after each element of an array, so that writing stops soon after the limit.
+   * Enforces the size limit. Called after each array element, so that writing stops soon after the
+   * limit is reached.
    *
-   * @throws LimitExceededException when the buffer holds more than the limit
+   * @throws LimitExceededException if the buffer exceeds the limit
    */
   void checkSize() {
     int size = out.writerIndex();
@@ -66,12 +74,12 @@ public final class WireWriter {
     }
   }
 
-  /** The buffer behind it, without the records. */
+  /** Returns the underlying buffer, which excludes record batches. */
   public ByteBuf buffer() {
     return out;
   }
 
-  /** Where records go between the bytes of the buffer, in that order. */
+  /** Returns the record batches to insert into the buffer's bytes, in wire order. */
   List<OutboundFrame.Inset> insets() {
     return insets;
   }
@@ -89,13 +97,14 @@ public final class WireWriter {
   }
 
   /**
-   * Writes two unsigned bytes.
+   * Writes an unsigned 16-bit integer.
    *
-   * @throws IllegalArgumentException when the value does not fit
+   * @throws IllegalArgumentException if the value is out of range
    */
   public void writeUnsignedShort(int value) {
     if ((value & 0xffff) != value) {
-      throw new IllegalArgumentException("uint16: " + value + " (expected: 0 to 65535)");
+      throw new IllegalArgumentException(
+          "Value is out of range for uint16: " + value + " (expected: 0 to 65535)");
     }
     out.writeShort(value);
   }
@@ -117,7 +126,7 @@ public final class WireWriter {
     out.writeLong(value.leastSignificantBits());
   }
 
-  /** Writes seven bits per byte, the lowest first; the value counts as unsigned. */
+  /** Writes an unsigned varint: seven bits per byte, least significant group first. */
   public void writeUnsignedVarint(int value) {
     int rest = value;
     while ((rest & ~0x7f) != 0) {
@@ -127,7 +136,7 @@ public final class WireWriter {
     out.writeByte(rest);
   }
 
-  /** Writes text behind an int16 length, where -1 is null. */
+  /** Writes a string with an int16 length prefix, or -1 for null. */
   public void writeString(@Nullable String value) {
     if (value == null) {
       out.writeShort(-1);
@@ -138,7 +147,7 @@ public final class WireWriter {
     ByteBufUtil.reserveAndWriteUtf8(out, value, length);
   }
 
-  /** Writes text behind a varint of its length plus one, where 0 is null. */
+  /** Writes a compact string, whose prefix is a varint of the length plus one, or 0 for null. */
   public void writeCompactString(@Nullable String value) {
     if (value == null) {
       out.writeByte(0);
@@ -149,7 +158,7 @@ public final class WireWriter {
     ByteBufUtil.reserveAndWriteUtf8(out, value, length);
   }
 
-  /** Writes bytes behind an int32 length, where -1 is null. */
+  /** Writes bytes with an int32 length prefix, or -1 for null. */
   public void writeBytes(@Nullable Bytes value) {
     out.writeInt(value == null ? -1 : value.size());
     if (value != null) {
@@ -157,7 +166,7 @@ public final class WireWriter {
     }
   }
 
-  /** Writes bytes behind a varint of their length plus one, where 0 is null. */
+  /** Writes compact bytes, whose prefix is a varint of the length plus one, or 0 for null. */
   public void writeCompactBytes(@Nullable Bytes value) {
     writeUnsignedVarint(value == null ? 0 : value.size() + 1);
     if (value != null) {
@@ -165,23 +174,31 @@ public final class WireWriter {
     }
   }
 
-  /** Writes the int32 length of records, where -1 is null, and leaves room for them. */
+  /**
+   * Writes the int32 length of record batches, or -1 for null, and marks the position at which they
+   * are sent.
+   */
   public void writeRecords(@Nullable RecordsPayload value) {
     out.writeInt(value == null ? -1 : value.sizeInBytes());
     inset(value);
   }
 
-  /** Writes the compact length of records, where 0 is null, and leaves room for them. */
+  /**
+   * Writes the compact length of record batches, or 0 for null, and marks the position at which
+   * they are sent.
+   */
   public void writeCompactRecords(@Nullable RecordsPayload value) {
     writeUnsignedVarint(value == null ? 0 : value.sizeInBytes() + 1);
     inset(value);
   }
 
   /**
-   * Writes bytes that others send too, if there are many without a copy.
+   * Writes pre-encoded bytes that are shared between messages, without copying them if they are
+   * large.
    *
-   * @param value taken over: it is released once it is sent. If writing fails half-way it may be
-   *     forgotten, so that its memory must be one that the garbage collector frees in the end
+   * @param value the bytes; this writer takes ownership and they are released once sent. They may
+   *     not be released if writing fails, so their memory must be reclaimable by the garbage
+   *     collector
    */
   public void writeShared(ByteBuf value) {
     if (framed && value.readableBytes() >= LEAST_SHARED_BYTES) {
@@ -192,20 +209,20 @@ public final class WireWriter {
     }
   }
 
-  /** Writes the int32 count of an array; -1 is null. */
+  /** Writes an int32 array length; -1 means a null array. */
   public void writeArrayLength(int count) {
     out.writeInt(count);
   }
 
-  /** Writes the compact count of an array; -1 is null. */
+  /** Writes a compact array length; -1 means a null array. */
   public void writeCompactArrayLength(int count) {
     writeUnsignedVarint(count + 1);
   }
 
   /**
-   * Starts a tagged field: its value follows, then {@link #endTag}.
+   * Starts a tagged field. Write its value next, then call {@link #endTag}.
    *
-   * @return what {@code endTag} needs
+   * @return the position to pass to {@code endTag}
    */
   public int beginTag(int tag) {
     writeUnsignedVarint(tag);
@@ -216,8 +233,8 @@ public final class WireWriter {
   }
 
   /**
-   * Puts the size before the value of a tagged field. Most are shorter than 128 bytes, so that the
-   * one byte kept free is enough.
+   * Fills in the size of a tagged field. The one reserved byte is enough for values under 128
+   * bytes; longer values are shifted.
    */
   public void endTag(int start) {
     openTags--;
@@ -241,7 +258,7 @@ public final class WireWriter {
       return;
     }
     if (openTags > 0) {
-      throw new IllegalStateException("records: inside a tagged field (expected: outside)");
+      throw new IllegalStateException("Record batches cannot be written inside a tagged field");
     }
     insets.add(new OutboundFrame.Inset(out.writerIndex(), value));
   }
@@ -249,7 +266,8 @@ public final class WireWriter {
   private static int textLength(String value) {
     int length = ByteBufUtil.utf8Bytes(value);
     if (length > Short.MAX_VALUE) {
-      throw new IllegalArgumentException("text: " + length + " bytes (expected: <= 32767)");
+      throw new IllegalArgumentException(
+          "String is too long: " + length + " bytes (expected: <= 32767)");
     }
     return length;
   }

@@ -3,16 +3,16 @@ package io.castellan.kafka.protocol.schema;
 import java.util.AbstractList;
 
 /**
- * A list in a message that writes its elements itself: for what is the same in many answers, and is
- * kept as it stands on the wire. To whoever looks into it, it is a list like any other.
+ * A list in a message that serializes its own elements, for data that is the same in many responses
+ * and is cached in encoded form. It otherwise behaves as an ordinary list.
  *
- * @param <E> the elements
+ * @param <E> the element type
  */
 public abstract class WrittenList<E> extends AbstractList<E> {
 
   /**
-   * Writes the elements, one behind the other and without their count, as the codec of the message
-   * would in whose version they are asked for.
+   * Writes the elements, without the array length, exactly as the enclosing message's codec would
+   * at the version being written.
    */
   protected abstract void writeElements(WireWriter out);
 }

@@ -22,7 +22,7 @@ class KafkaFrameDecoderTest {
   private static final int MAX = 1 << 20;
 
   @Test
-  void cutsTheSameFramesHoweverTheBytesArrive() {
+  void decodesSameFramesRegardlessOfReadBoundaries() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     for (int round = 0; round < 20; round++) {
@@ -63,7 +63,7 @@ class KafkaFrameDecoderTest {
   }
 
   @Test
-  void refusesLengthsOutOfBoundsAndAllThatFollows() {
+  void rejectsInvalidFrameLengthAndDiscardsLaterInput() {
     for (int lie : new int[] {0, -1, Integer.MIN_VALUE, MAX + 1, Integer.MAX_VALUE}) {
       EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX));
       ByteBuf bytes = Unpooled.buffer().writeInt(lie).writeLong(1);
@@ -77,13 +77,14 @@ class KafkaFrameDecoderTest {
   }
 
   @Test
-  void halfFramesOfManyConnectionsTakeTwiceWhatHasArrivedAtMost() {
+  void partialFramesUseAtMostTwiceTheBytesReceived() {
     UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     List<EmbeddedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(Integer.MAX_VALUE));
       channel.config().setAllocator(allocator);
-      channel.writeInbound(Unpooled.buffer().writeShort(Short.MAX_VALUE)); // half a length
+      // half of the length prefix
+      channel.writeInbound(Unpooled.buffer().writeShort(Short.MAX_VALUE));
       channels.add(channel);
     }
     assertEquals(500 * Integer.BYTES, allocator.metric().usedDirectMemory());
@@ -91,14 +92,14 @@ class KafkaFrameDecoderTest {
     channels.forEach(channel -> channel.writeInbound(Unpooled.buffer().writeZero(3_000)));
     assertTrue(
         allocator.metric().usedDirectMemory() <= 500 * 2 * 3_004,
-        () -> "bytes: " + allocator.metric().usedDirectMemory());
+        () -> "direct memory used: " + allocator.metric().usedDirectMemory());
     channels.forEach(channel -> assertNull(channel.readInbound()));
     channels.forEach(EmbeddedChannel::finishAndReleaseAll);
     assertEquals(0, allocator.metric().usedDirectMemory());
   }
 
   @Test
-  void theConnectionThatHoldsMostIsClosedWhereAllHoldTooMuch() {
+  void closesConnectionWithLargestPartialFrameWhenMemoryLimitIsExceeded() {
     UnfinishedFrames unfinished = new UnfinishedFrames(100_000);
     List<EmbeddedChannel> channels = new ArrayList<>();
     int[] sent = {20_000, 60_000, 10_000, 30_000};
@@ -119,8 +120,9 @@ class KafkaFrameDecoderTest {
               channels.get(1).runPendingTasks();
               channels.get(1).checkException();
             });
-    assertTrue(String.valueOf(tooMuch.getMessage()).contains("unfinished frames"));
-    assertTrue(unfinished.bytes() < 100_000, () -> "held: " + unfinished.bytes());
+    assertTrue(String.valueOf(tooMuch.getMessage()).contains("partially received frames"));
+    assertTrue(
+        unfinished.bytes() < 100_000, () -> "bytes held by partial frames: " + unfinished.bytes());
     for (int whole : new int[] {0, 2, 3}) {
       EmbeddedChannel channel = channels.get(whole);
       channel.writeInbound(Unpooled.buffer().writeZero(MAX - sent[whole]));

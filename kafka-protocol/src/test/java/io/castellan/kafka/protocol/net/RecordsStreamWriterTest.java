@@ -14,12 +14,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Answers that are made while they are sent. */
+/** Tests responses whose records are streamed part by part. */
 class RecordsStreamWriterTest {
   private final EmbeddedChannel channel = new EmbeddedChannel(new RecordsStreamWriter());
 
   @Test
-  void whatIsWrittenAfterAStreamComesAfterItsLastPart() {
+  void writesAfterStreamAreSentAfterItsLastPart() {
     ByHand stream = new ByHand(5);
     channel.writeOneOutbound(text("before "));
     channel.writeOneOutbound(stream);
@@ -27,7 +27,7 @@ class RecordsStreamWriterTest {
     channel.flush();
     assertEquals("before ", read());
     assertNull(channel.readOutbound());
-    assertFalse(channel.isWritable(), "those above must hold back");
+    assertFalse(channel.isWritable(), "channel must be unwritable while a stream is being sent");
     stream.give(text("abc"));
     assertEquals("abc", read());
     assertNull(channel.readOutbound());
@@ -42,13 +42,13 @@ class RecordsStreamWriterTest {
   }
 
   @Test
-  void oneStreamFollowsTheOther() {
+  void sendsStreamsOneAtATimeInOrder() {
     ByHand first = new ByHand(1);
     ByHand second = new ByHand(2);
     channel.writeOneOutbound(first);
     channel.writeOneOutbound(second);
     channel.writeOneOutbound(text("!"));
-    assertNull(second.awaiting, "one at a time");
+    assertNull(second.awaiting, "second stream must not start before the first ends");
     first.give(text("1"));
     assertFalse(channel.isWritable());
     second.give(text("22"));
@@ -60,7 +60,7 @@ class RecordsStreamWriterTest {
   }
 
   @Test
-  void aBrokenStreamClosesTheConnection() {
+  void failedStreamClosesConnection() {
     ByHand broken = new ByHand(9);
     ByteBuf behind = text("behind");
     channel.writeOneOutbound(broken);
@@ -73,7 +73,7 @@ class RecordsStreamWriterTest {
   }
 
   @Test
-  void moreThanWasSaidIsNeverSent() {
+  void partLargerThanDeclaredSizeClosesConnection() {
     ByHand liar = new ByHand(2);
     ByteBuf tooMuch = text("abc");
     channel.writeOneOutbound(liar);
@@ -85,7 +85,7 @@ class RecordsStreamWriterTest {
   }
 
   @Test
-  void aClosedConnectionLetsGoOfAllOnceTheAwaitedPartHasCome() {
+  void closeReleasesActiveStreamOnlyAfterPendingPartArrives() {
     ByHand active = new ByHand(5);
     ByHand waiting = new ByHand(5);
     channel.writeOneOutbound(active);
@@ -93,7 +93,7 @@ class RecordsStreamWriterTest {
     channel.close();
     channel.runPendingTasks();
     assertTrue(waiting.released);
-    assertFalse(active.released, "somebody is still at work on it");
+    assertFalse(active.released, "stream must not be released while a part is pending");
     ByteBuf late = text("late");
     active.give(late);
     assertTrue(active.released);
@@ -127,7 +127,7 @@ class RecordsStreamWriterTest {
 
     @Override
     public void next(Consumer<@Nullable Object> onPart) {
-      assertNull(awaiting, "one part at a time");
+      assertNull(awaiting, "next part requested while another is pending");
       awaiting = onPart;
     }
 
@@ -135,14 +135,14 @@ class RecordsStreamWriterTest {
       Consumer<@Nullable Object> to = awaiting;
       awaiting = null;
       if (to == null) {
-        throw new AssertionError("nobody waits");
+        throw new AssertionError("no part has been requested");
       }
       to.accept(part);
     }
 
     @Override
     public void release() {
-      assertFalse(released, "released twice");
+      assertFalse(released, "stream released twice");
       released = true;
     }
   }

@@ -16,10 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Cut, lying and garbled bytes: one clear exception, no more memory than the bytes are worth. */
+/**
+ * Tests that truncated or corrupt records and false lengths cause a clear exception and no
+ * oversized allocation.
+ */
 class DamagedRecordsTest {
   @Test
-  void anEntryCutShortEndsTheIteration() throws InvalidRecordException {
+  void truncatedEntryEndsIteration() throws InvalidRecordException {
     ByteBuf whole = StockRecords.magic2(0, Compression.NONE, StockRecords.random(new Random(5), 3));
     for (int length = 0; length < whole.readableBytes(); length++) {
       Records records = new Records().wrap(whole, 0, length);
@@ -29,7 +32,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void sizesAndMagicsThatCannotBeAreCorrupt() {
+  void invalidSizeOrMagicIsReportedAsCorrupt() {
     ByteBuf buf = StockRecords.magic2(0, Compression.NONE, StockRecords.random(new Random(6), 3));
     for (int length : new int[] {Integer.MIN_VALUE, -1, 0, 13, 48}) {
       ByteBuf copy = buf.copy().setInt(8, length);
@@ -42,7 +45,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void everyFlippedByteIsNoticed() {
+  void checksumDetectsBitFlipInEveryCoveredByte() {
     ByteBuf buf = StockRecords.magic2(0, Compression.NONE, StockRecords.random(new Random(7), 3));
     for (int i = RecordBatch.CRC_OFFSET; i < buf.readableBytes(); i++) {
       ByteBuf copy = buf.copy();
@@ -53,12 +56,12 @@ class DamagedRecordsTest {
   }
 
   /**
-   * With the checksum out of the way, a reader must come to an end by itself, whatever the bytes
-   * are.
+   * The checksum is not verified here, so the reader itself must terminate cleanly on arbitrary
+   * bytes.
    */
   @ParameterizedTest
   @EnumSource
-  void garbledBodiesEndInOneExceptionOrNone(Compression codec) {
+  void corruptBatchBodyThrowsOnlyInvalidRecordException(Compression codec) {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     ByteBuf good = StockRecords.magic2(0, codec, StockRecords.random(random, 20));
@@ -85,10 +88,10 @@ class DamagedRecordsTest {
 
   @ParameterizedTest
   @EnumSource
-  void bodiesCutAtEveryByteAreInvalid(Compression codec) {
+  void truncatedBatchBodyIsRejected(Compression codec) {
     ByteBuf good = StockRecords.magic2(0, codec, StockRecords.random(new Random(8), 4));
-    // The last bytes of a gzip or zstd stream are a trailer that a reader of all records need not
-    // have seen to know them all.
+    // Stop short of the end: a gzip or zstd stream ends with a trailer that is not needed to read
+    // all records.
     int all = good.readableBytes() - RecordBatch.HEADER_SIZE;
     for (int kept = 0; kept < all - 16; kept++) {
       ByteBuf cut = good.copy(0, RecordBatch.HEADER_SIZE + kept);
@@ -99,7 +102,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void aCountThatLiesIsInvalid() {
+  void wrongRecordCountIsRejected() {
     ByteBuf good = StockRecords.magic2(0, Compression.ZSTD, StockRecords.random(new Random(9), 4));
     for (int count : new int[] {-1, 0, 3, 5, Integer.MAX_VALUE}) {
       ByteBuf bad = good.copy().setInt(57, count);
@@ -109,18 +112,18 @@ class DamagedRecordsTest {
 
   @ParameterizedTest
   @EnumSource
-  void aLengthThatLiesAllocatesNothing(Compression codec) throws IOException {
+  void hugeDeclaredRecordLengthIsRejectedWithoutAllocating(Compression codec) throws IOException {
     ByteBuf body = Unpooled.buffer();
     Varint.writeInt(body, Integer.MAX_VALUE - 64);
     body.writeZero(40);
     ByteBuf batch = batchAround(codec, body);
-    // The heap of the test JVM is smaller than what this record promises.
+    // The declared record length is larger than the test JVM's heap.
     assertThrows(InvalidRecordException.class, () -> drain(batch, RecordReader.Depth.SHAPE));
     assertThrows(InvalidRecordException.class, () -> drain(batch, RecordReader.Depth.WHOLE));
   }
 
   @Test
-  void aBombIsWalkedWithoutBeingHeld() throws InvalidRecordException, IOException {
+  void decompressionBombIsScannedWithoutBufferingIt() throws InvalidRecordException, IOException {
     int valueBytes = 400 << 20;
     ByteBuf out = Unpooled.buffer();
     out.writeZero(RecordBatch.HEADER_SIZE);
@@ -153,7 +156,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void snappyBlocksMayNotPromiseTheImpossible() {
+  void rejectsSnappyBlockWithImpossibleCompressionRatio() {
     ByteBuf body =
         Unpooled.buffer()
             .writeBytes(new byte[] {(byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff, 7, 0});
@@ -162,13 +165,13 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void snappyBlocksMayNotFillTheHeap() {
+  void rejectsSnappyBlockAboveHeapLimit() {
     int claimed = (int) (Runtime.getRuntime().maxMemory() / 7);
     ByteBuf body = Unpooled.buffer();
     for (int rest = claimed; rest > 0; rest >>= 7) {
       body.writeByte(rest > 0x7f ? rest | 0x80 : rest);
     }
-    body.writeZero(claimed / 20); // enough to make it possible
+    body.writeZero(claimed / 20); // enough input for the compression ratio to be plausible
     IOException refused =
         assertThrows(
             IOException.class,
@@ -177,7 +180,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void readsABareSnappyBlock() throws IOException {
+  void readsUnframedSnappyBlock() throws IOException {
     byte[] text = "a bare block, as librdkafka sends it, it, it, it".getBytes(UTF_8);
     ByteBuf body = Unpooled.wrappedBuffer(org.xerial.snappy.Snappy.compress(text));
     try (InputStream in = Compression.SNAPPY.newInputStream(body, 0, body.readableBytes())) {
@@ -186,7 +189,7 @@ class DamagedRecordsTest {
   }
 
   @Test
-  void unknownCodecsAreInvalid() {
+  void unknownCompressionCodecIsRejected() {
     ByteBuf buf = StockRecords.magic2(0, Compression.NONE, StockRecords.random(new Random(10), 1));
     buf.setShort(21, 5);
     InvalidRecordException e =

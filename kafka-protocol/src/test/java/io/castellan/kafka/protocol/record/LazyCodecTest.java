@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class LazyCodecTest {
-  /** In a JVM of its own, as other tests of this one load every codec. */
+  /** Runs in a separate JVM, because other tests in this JVM load every codec. */
   @Test
-  void touchingTheEnumLoadsNoCodec() throws IOException, InterruptedException {
+  void usingCompressionEnumLoadsNoCodecLibrary() throws IOException, InterruptedException {
     Process java =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

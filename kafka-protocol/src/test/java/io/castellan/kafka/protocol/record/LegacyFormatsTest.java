@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Message sets of magic 0 and 1: what stock writes we read, and what we write stock reads. */
+/** Tests that Castellan and Apache Kafka can read each other's magic 0 and magic 1 message sets. */
 class LegacyFormatsTest {
   private static final int MAX_RECORD_BYTES = 1 << 20;
 
@@ -40,7 +40,8 @@ class LegacyFormatsTest {
     "1, SNAPPY",
     "1, LZ4"
   })
-  void readsWhatStockWrites(int magic, Compression codec) throws InvalidRecordException {
+  void readsMessageSetsWrittenByApacheKafka(int magic, Compression codec)
+      throws InvalidRecordException {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
       SimpleRecord[] expected = withoutHeaders(new Random(seed + round), 1 + round * 5);
@@ -60,7 +61,7 @@ class LegacyFormatsTest {
     "1, SNAPPY",
     "1, LZ4"
   })
-  void writesTheBytesThatStockWrites(int magic, Compression codec) throws InvalidRecordException {
+  void writesSameBytesAsApacheKafka(int magic, Compression codec) throws InvalidRecordException {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
       SimpleRecord[] records = withoutHeaders(new Random(seed + round), 1 + round * 5);
@@ -77,7 +78,7 @@ class LegacyFormatsTest {
 
   @ParameterizedTest
   @CsvSource({"NONE", "GZIP", "SNAPPY", "LZ4"})
-  void messagesOfMagic1BecomeThoseOfMagic0(Compression codec) throws InvalidRecordException {
+  void downConvertsMagic1ToMagic0(Compression codec) throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(9), 12);
     ByteBuf out = Unpooled.buffer();
     Records entries = new Records().wrap(StockRecords.legacy(1, codec, records));
@@ -91,7 +92,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void conversionLeavesAwayWhatHasNoPlaceAndRefusesWhatHasNoName() throws InvalidRecordException {
+  void downConversionSkipsRecordsBelowFetchOffsetAndRejectsZstd() throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(10), 12);
     try (DownConverter converter = new DownConverter(1, 10, MAX_RECORD_BYTES)) {
       ByteBuf out = Unpooled.buffer();
@@ -102,7 +103,8 @@ class LegacyFormatsTest {
           DownConverter.Outcome.CONVERTED);
       List<Long> offsets = new ArrayList<>();
       read(out, record -> offsets.add(record.offset()));
-      assertEquals(List.of(10L, 11L), offsets, "of a plain batch only what was asked for");
+      assertEquals(
+          List.of(10L, 11L), offsets, "only records at or after the fetch offset are converted");
       out.clear();
       ByteBuf below = StockRecords.magic2(0, Compression.NONE, Arrays.copyOf(records, 5));
       convert(converter, below, out, DownConverter.Outcome.NOTHING);
@@ -125,7 +127,7 @@ class LegacyFormatsTest {
 
   @ParameterizedTest
   @CsvSource({"0, NONE", "0, GZIP", "1, NONE", "1, LZ4"})
-  void theLeadersTimeIsKeptWhereThereIsRoomForIt(int magic, Compression codec)
+  void logAppendTimeIsWrittenOnlyForMagic1(int magic, Compression codec)
       throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(5), 9);
     ByteBuf out = Unpooled.buffer();
@@ -142,19 +144,19 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void relativeOffsetsCountBackFromTheWrapper() throws InvalidRecordException {
+  void innerOffsetsAreResolvedRelativeToWrapperOffset() throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(6), 4);
     ByteBuf set = StockRecords.legacy(1, Compression.GZIP, records);
-    set.setLong(0, 1003); // as a leader does on append: the inner offsets stay 0 to 3
-    assertRecords(records, 1, 1000, set, "after the leader");
-    set.setLong(0, 0); // as some releases of librdkafka send it
-    assertRecords(records, 1, 0, set, "wrapper without an offset");
+    set.setLong(0, 1003); // as the leader does on append; the inner offsets stay 0 to 3
+    assertRecords(records, 1, 1000, set, "wrapper offset assigned by the leader");
+    set.setLong(0, 0); // as some librdkafka releases send it
+    assertRecords(records, 1, 0, set, "wrapper offset of 0");
     set.setLong(0, 2);
     assertThrows(InvalidRecordException.class, () -> read(set, record -> {}));
   }
 
   @Test
-  void theOldChecksumOfLz4IsForMagic0Only() throws IOException {
+  void legacyLz4HeaderChecksumIsAcceptedOnlyForMagic0() throws IOException {
     byte[] text = "hello hello hello hello hello".getBytes(UTF_8);
     ByteBuf old = lz4(text, 0);
     ByteBuf right = lz4(text, 1);
@@ -167,7 +169,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void severalGzipMembersAreOneBody() throws IOException {
+  void readsConcatenatedGzipMembers() throws IOException {
     ByteBuf body = Unpooled.buffer();
     for (String part : new String[] {"ab", "", "cde"}) {
       try (OutputStream out = Compression.GZIP.newOutputStream(body)) {
@@ -179,7 +181,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void wrappersInsideWrappersAreRefused() throws InvalidRecordException {
+  void rejectsNestedCompressedWrappers() throws InvalidRecordException {
     ByteBuf inner = StockRecords.legacy(1, Compression.GZIP, withoutHeaders(new Random(7), 3));
     ByteBuf set = wrapper(inner);
     InvalidRecordException refused =
@@ -188,7 +190,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void aDamagedMessageInsideAWrapperIsFound() throws InvalidRecordException {
+  void detectsCorruptInnerMessage() throws InvalidRecordException {
     ByteBuf inner = StockRecords.legacy(1, Compression.NONE, withoutHeaders(new Random(8), 3));
     inner.setByte(30, inner.getByte(30) ^ 1);
     ByteBuf set = wrapper(inner);
@@ -198,7 +200,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void lyingLengthsInsideAWrapperCostNothing() {
+  void rejectsInvalidInnerMessageLengths() {
     ByteBuf inner = Unpooled.buffer();
     inner.writeLong(0).writeInt(MAX_RECORD_BYTES - 100).writeZero(50);
     assertThrows(InvalidRecordException.class, () -> read(wrapper(inner), record -> {}));
@@ -211,7 +213,7 @@ class LegacyFormatsTest {
   }
 
   @Test
-  void whatASetMayExpandToIsBounded() throws InvalidRecordException {
+  void rejectsMessageSetAboveDecompressedSizeLimit() throws InvalidRecordException {
     ByteBuf inner = Unpooled.buffer();
     while (inner.readableBytes() < 3 << 20) {
       inner.writeBytes(
@@ -285,7 +287,7 @@ class LegacyFormatsTest {
     return records;
   }
 
-  /** A wrapper of magic 1 around bytes that no writer would put there. */
+  /** Returns a magic 1 gzip wrapper message around arbitrary, possibly invalid, bytes. */
   private static ByteBuf wrapper(ByteBuf inner) {
     ByteBuf out = Unpooled.buffer();
     out.writeLong(10).writeInt(0).writeInt(0).writeByte(1).writeByte(1).writeLong(5).writeInt(-1);

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What stock writes we read, and the other way round, with every codec. */
+/** Tests that Castellan and Apache Kafka can read each other's record batches, with every codec. */
 class StockConformanceTest {
   private static final int MAX_RECORD_BYTES = 1 << 20;
 
   @ParameterizedTest
   @EnumSource
-  void readsWhatStockWrites(Compression codec) throws InvalidRecordException {
+  void readsBatchesWrittenByApacheKafka(Compression codec) throws InvalidRecordException {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
       SimpleRecord[] expected = StockRecords.random(new Random(seed + round), 1 + round * 7);
@@ -53,7 +53,7 @@ class StockConformanceTest {
 
   @ParameterizedTest
   @EnumSource
-  void stockReadsWhatWeWrite(Compression codec) {
+  void apacheKafkaReadsBatchesWrittenByCastellan(Compression codec) {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
       SimpleRecord[] expected = StockRecords.random(new Random(seed + round), 1 + round * 7);
@@ -87,7 +87,7 @@ class StockConformanceTest {
   }
 
   @Test
-  void plainBatchesAreTheSameBytes() {
+  void uncompressedBatchBytesMatchApacheKafka() {
     SimpleRecord[] records = StockRecords.random(new Random(1), 50);
     ByteBuf stock = StockRecords.magic2(5, Compression.NONE, records);
     ByteBuf ours = Unpooled.buffer();
@@ -105,7 +105,7 @@ class StockConformanceTest {
 
   @ParameterizedTest
   @EnumSource
-  void recordsAreCopiedFromCodecToCodec(Compression codec) throws InvalidRecordException {
+  void recompressesRecordsWithAnotherCodec(Compression codec) throws InvalidRecordException {
     SimpleRecord[] expected = StockRecords.random(new Random(3), 60);
     ByteBuf from = StockRecords.magic2(0, Compression.GZIP, expected);
     ByteBuf to = Unpooled.buffer();
@@ -120,7 +120,7 @@ class StockConformanceTest {
   }
 
   @Test
-  void markersAreTheSameBytes() throws InvalidRecordException {
+  void transactionMarkerBytesMatchApacheKafka() throws InvalidRecordException {
     MemoryRecords stock =
         MemoryRecords.withEndTransactionMarker(
             100, 1234, 5, 77, (short) 3, new EndTransactionMarker(ControlRecordType.COMMIT, 9));
@@ -168,7 +168,7 @@ class StockConformanceTest {
   }
 
   @Test
-  void stepsOverMessageSetsOfOldMagic() throws InvalidRecordException {
+  void iteratesOverLegacyMessageSets() throws InvalidRecordException {
     for (int magic = 0; magic < 2; magic++) {
       for (Compression codec :
           List.of(Compression.NONE, Compression.GZIP, Compression.SNAPPY, Compression.LZ4)) {

@@ -14,7 +14,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Batches as the stock classes write them. */
+/** Builds and parses test batches with Apache Kafka's record classes. */
 final class StockRecords {
   private StockRecords() {}
 
@@ -23,8 +23,8 @@ final class StockRecords {
   }
 
   /**
-   * Records of every shape: null, empty and long keys and values, headers with null values and
-   * equal names.
+   * Returns random records with null, empty and long keys and values, and with headers that have
+   * null values or duplicate keys.
    */
   static SimpleRecord[] random(Random random, int count) {
     SimpleRecord[] records = new SimpleRecord[count];
@@ -72,7 +72,7 @@ final class StockRecords {
       return null;
     }
     byte[] bytes = new byte[kind == 1 ? 0 : random.nextInt(most)];
-    // Half of them compress well.
+    // Leave half of the arrays zeroed so that they compress well.
     if (random.nextBoolean()) {
       random.nextBytes(bytes);
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class VarintTest {
   @Test
-  void encodesAsStockDoes() throws InvalidRecordException {
+  void encodingMatchesApacheKafka() throws InvalidRecordException {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
@@ -35,7 +35,7 @@ class VarintTest {
   }
 
   @Test
-  void refusesWhatIsTooLongOrCutShort() {
+  void rejectsOverlongOrTruncatedVarints() {
     byte[] endless = new byte[12];
     java.util.Arrays.fill(endless, (byte) 0x80);
     assertThrows(

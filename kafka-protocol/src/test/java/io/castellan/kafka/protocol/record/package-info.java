@@ -1,4 +1,4 @@
-/** The record formats, held against the stock classes. */
+/** Tests of the record formats, checked against Apache Kafka's record classes. */
 @NullMarked
 package io.castellan.kafka.protocol.record;
 

@@ -26,13 +26,13 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How our codecs compare with the stock generated classes: the thread's processor time and the
- * bytes that it allocates per message, reading and writing. A program, not a test: {@code
- * CodecBenchmark}. Ours are used as the server uses them, through {@link Codecs}, so they are
- * interpreted first and compiled when they are hot; the best of the rounds counts.
+ * Compares Castellan's codecs with Apache Kafka's generated classes by thread CPU time and bytes
+ * allocated per message, for reads and writes. This is a main class, not a test. Castellan's codecs
+ * come from {@link Codecs}, as in the server, so they start interpreted and are compiled once hot.
+ * The best round is reported.
  *
- * <p>Both read from and write to a buffer that is there already: stock's from heap buffers, ours
- * from direct ones, as they come from and go to a socket.
+ * <p>Both sides use preallocated buffers: heap buffers for Apache Kafka, and direct buffers for
+ * Castellan, as in its socket I/O.
  */
 final class CodecBenchmark {
   private static final int ROUNDS = 12;
@@ -51,14 +51,14 @@ final class CodecBenchmark {
         Locale.ROOT,
         "%-34s %10s %10s %6s   %10s %10s %6s%n",
         "",
-        "stock ns",
-        "ours ns",
+        "Apache ns",
+        "Castellan ns",
         "ratio",
-        "stock B",
-        "ours B",
+        "Apache B",
+        "Castellan B",
         "ratio");
     benchmark.compare(
-        "Metadata answer, 1000 partitions",
+        "Metadata response, 1000 partitions",
         12,
         metadata(),
         MetadataResponseData::new,
@@ -70,7 +70,7 @@ final class CodecBenchmark {
         ProduceRequestData::new,
         Produce.Request.class);
     benchmark.compare(
-        "Fetch answer, 20 partitions",
+        "Fetch response, 20 partitions",
         12,
         fetchResponse(),
         FetchResponseData::new,
@@ -88,7 +88,7 @@ final class CodecBenchmark {
         OffsetCommitRequestData::new,
         OffsetCommit.Request.class);
     if (benchmark.sink == 42 || benchmark.kept == null) {
-      System.out.println(); // so that nothing above can be left out
+      System.out.println(); // keeps the JIT from eliminating the measured code
     }
   }
 

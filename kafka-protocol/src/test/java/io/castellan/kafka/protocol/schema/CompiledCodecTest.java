@@ -15,13 +15,13 @@ import java.util.Queue;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The compiled codec does what the interpreted one does. */
+/** Tests that the compiled codec behaves like the interpreted codec. */
 class CompiledCodecTest {
 
   private static final long SEED = Long.getLong("castellan.seed", 20260103);
 
   @Test
-  void agreesWithTheInterpretedOneOnEveryMessage() {
+  void matchesInterpretedCodecForEveryMessage() {
     for (ApiKey key : ApiKey.values()) {
       TreeSet<Integer> versions = new TreeSet<>();
       versions.add((int) key.minVersion());
@@ -34,7 +34,7 @@ class CompiledCodecTest {
   }
 
   @Test
-  void agreesOnEveryVersionOfTheHotMessages() {
+  void matchesInterpretedCodecForAllProduceFetchAndMetadataVersions() {
     for (ApiKey key : List.of(ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.METADATA)) {
       for (int version = key.minVersion(); version <= key.maxVersion(); version++) {
         agree(StockMessages.ours(key, "Request"), version);
@@ -44,7 +44,7 @@ class CompiledCodecTest {
   }
 
   @Test
-  void isBuiltOnceTheCodecIsHotAndNotBefore() {
+  void compilesOnlyAfterUsageThreshold() {
     Queue<Runnable> work = new ArrayDeque<>();
     Codec<Metadata.Request> codec = Codecs.compiling(work::add, 3).of(Metadata.Request.class, 12);
     Metadata.Request message = new Metadata.Request(List.of(), true, false, false);
@@ -58,12 +58,12 @@ class CompiledCodecTest {
   }
 
   @Test
-  void refusesAsTheInterpretedOneDoes() {
+  void rejectsInvalidMessagesWithSameErrorAsInterpretedCodec() {
     Metadata.Request lost = new Metadata.Request(null, false, false, false);
     Codec<Metadata.Request> interpreted = Codecs.interpreted().of(Metadata.Request.class, 1);
     Codec<Metadata.Request> compiled = compiled(Metadata.Request.class, 1);
     assertEquals(refusal(interpreted, lost), refusal(compiled, lost));
-    // Version 0 has no null.
+    // Version 0 does not allow a null topic list.
     Metadata.Request all = new Metadata.Request(null, true, false, false);
     assertEquals(
         refusal(Codecs.interpreted().of(Metadata.Request.class, 0), all),
@@ -71,7 +71,7 @@ class CompiledCodecTest {
   }
 
   private static <T extends Record> String refusal(Codec<T> codec, T message) {
-    // The first use asks for the compilation, the second is compiled.
+    // The first call triggers compilation, and the second uses the compiled codec.
     assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()));
     return String.valueOf(
         assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()))
@@ -90,7 +90,7 @@ class CompiledCodecTest {
       String what = interpreted.schema() + " message " + i + " castellan.seed=" + SEED;
       T message = type.cast(random.message(interpreted.schema()));
       byte[] bytes = RandomMessages.written(interpreted, message);
-      // The first use asks for the compilation, the ones after it are compiled.
+      // The first call triggers compilation, and later calls use the compiled codec.
       assertArrayEquals(bytes, RandomMessages.written(compiled, message), what);
       ByteBuf in = Unpooled.wrappedBuffer(bytes);
       assertEquals(message, compiled.read(in), what);

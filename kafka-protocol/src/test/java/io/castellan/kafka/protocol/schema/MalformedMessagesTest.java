@@ -17,35 +17,36 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a broken or malicious peer may send costs an exception, and nothing else. */
+/** Tests that malformed messages cause only a DecodeException and no large allocation. */
 class MalformedMessagesTest {
 
   private static final long SEED = Long.getLong("castellan.seed", 20260102);
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  /** A longer message is changed at so many places, spread over it. */
+  /** The number of evenly spaced positions at which a long message is corrupted. */
   private static final int PLACES = 48;
 
   /**
-   * Far above what a message of some hundred bytes needs with its exceptions, far below what a
-   * lying length asks for.
+   * An allocation limit well above what a small message and its exceptions need, and well below
+   * what a false length would request.
    */
   private static final long MOST_ALLOCATED = 1 << 22;
 
   @Test
-  void everyTruncationIsADecodeException() {
+  void truncatedMessagesThrowDecodeException() {
     forSomeVersions(
         (codec, bytes, what) -> {
           int step = 1 + bytes.length / (4 * PLACES);
           for (int length = 0; length < bytes.length; length += step) {
             ByteBuf in = Unpooled.wrappedBuffer(bytes, 0, length);
-            assertThrows(DecodeException.class, () -> codec.read(in), what + " cut to " + length);
+            assertThrows(
+                DecodeException.class, () -> codec.read(in), what + " truncated to " + length);
           }
         });
   }
 
   @Test
-  void everyLieAboutALengthIsCheap() {
+  void falseLengthsDoNotCauseLargeAllocations() {
     byte[][] lies = {
       {(byte) 0xff},
       {0x7f},
@@ -63,7 +64,7 @@ class MalformedMessagesTest {
               for (byte[] lie : lies) {
                 in.clear().writeBytes(bytes);
                 in.setBytes(position, lie, 0, Math.min(lie.length, bytes.length - position));
-                readCheaply(codec, in, what + " changed at " + position);
+                readCheaply(codec, in, what + " corrupted at " + position);
               }
             }
             assertEquals(1, in.refCnt(), what);
@@ -74,9 +75,8 @@ class MalformedMessagesTest {
   }
 
   @Test
-  void namesTheFieldThatIsWrong() {
-    // Metadata v1: a list of two topics, the second of which claims a name of 9 bytes where 1 is
-    // left.
+  void decodeErrorNamesMalformedField() {
+    // Metadata v1 with two topics, where the second declares a 9-byte name but only 1 byte remains.
     assertRefused(
         "Metadata.Request v1.topics[1].name: length: 9 (expected: <= 1)",
         Metadata.Request.class,
@@ -88,7 +88,7 @@ class MalformedMessagesTest {
         1,
         "7fffffff");
     assertRefused(
-        "Metadata.Request v0.topics: null (expected: a value)",
+        "Metadata.Request v0.topics: null value in a non-nullable field",
         Metadata.Request.class,
         0,
         "ffffffff");
@@ -100,7 +100,7 @@ class MalformedMessagesTest {
   }
 
   @Test
-  void skipsTagsThatItDoesNotKnow() {
+  void skipsUnknownTaggedFields() {
     Codec<Metadata.Request> codec = Codecs.interpreted().of(Metadata.Request.class, 12);
     ByteBuf in = hex("00" + "01" + "00" + "02" + "05" + "03aabbcc" + "07" + "00" + "2a");
 
@@ -111,7 +111,7 @@ class MalformedMessagesTest {
   }
 
   @Test
-  void refusesToWriteWhatAVersionWouldLose() {
+  void rejectsNonDefaultValueForFieldAbsentFromVersion() {
     Codec<Metadata.Request> codec = Codecs.interpreted().of(Metadata.Request.class, 1);
     ByteBuf out = Unpooled.buffer();
 
@@ -121,7 +121,8 @@ class MalformedMessagesTest {
             () -> codec.write(new Metadata.Request(null, false, false, false), out));
 
     assertEquals(
-        "Metadata.Request v1: allowAutoTopicCreation: a value (expected: the default)",
+        "Metadata.Request v1: allowAutoTopicCreation: this version does not support a non-default"
+            + " value",
         e.getMessage());
   }
 
@@ -130,7 +131,7 @@ class MalformedMessagesTest {
     for (Codecs codecs : List.of(Codecs.interpreted(), Codecs.compiling(Runnable::run, 0))) {
       Codec<T> codec = codecs.of(type, version);
       ByteBuf in = hex(hex);
-      // The first read of a compiling codec asks for the compilation, the second uses it.
+      // The first read triggers compilation, and the second uses the compiled codec.
       assertThrows(DecodeException.class, () -> codec.read(in.duplicate()));
       assertEquals(message, assertThrows(DecodeException.class, () -> codec.read(in)).getMessage());
     }
@@ -145,7 +146,8 @@ class MalformedMessagesTest {
     try {
       codec.read(in);
     } catch (DecodeException expected) {
-      // The usual end. A changed value that is no length reads as another value, which is as well.
+      // Expected in most cases. Corrupting a field that is not a length just yields a different
+      // value.
     }
     long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
     assertTrue(allocated < MOST_ALLOCATED, what + ": " + allocated + " bytes allocated");
@@ -155,7 +157,7 @@ class MalformedMessagesTest {
     void run(Codec<?> codec, byte[] bytes, String what);
   }
 
-  /** The first, the last and the first flexible version of every message. */
+  /** Runs the check on the oldest, the latest and the first flexible version of every message. */
   private static void forSomeVersions(Check check) {
     for (ApiKey key : ApiKey.values()) {
       TreeSet<Integer> versions = new TreeSet<>();

@@ -22,17 +22,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Records of {@code __consumer_offsets} and {@code __transaction_state}, and what consumers tell
- * each other: every version has the fields of the stock schemas, and random messages come back the
- * same from the generated classes.
+ * Tests the {@code __consumer_offsets} and {@code __transaction_state} records and the consumer
+ * protocol messages. Every version must match Apache Kafka's schemas, and random messages must
+ * round-trip through its generated classes.
  */
 class MessagesWithoutApiTest {
 
   /**
-   * A message of ours and its stock name.
+   * A Castellan message type and its Apache Kafka name.
    *
-   * @param compared versions whose fields are compared, in both releases together
-   * @param exchanged versions that are exchanged with both releases together
+   * @param compared the expected number of schema comparisons, summed over both releases
+   * @param exchanged the expected number of versions that round-trip, summed over both releases
    */
   record Message(String name, Class<? extends Record> type, int compared, int exchanged) {
     @Override
@@ -43,7 +43,8 @@ class MessagesWithoutApiTest {
 
   static List<Message> messages() {
     return List.of(
-        // The newest release counts a key's kinds from zero and calls them record types.
+        // In the latest release, key versions are called record types and each key schema starts at
+        // version 0.
         new Message("OffsetCommitKey", OffsetCommitRecord.Key.class, 3, 3),
         new Message("OffsetCommitValue", OffsetCommitRecord.Value.class, 9, 10),
         new Message("GroupMetadataKey", GroupMetadataRecord.Key.class, 1, 1),
@@ -121,7 +122,7 @@ class MessagesWithoutApiTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void hasTheStockFields(Message message) {
+  void fieldsMatchApacheKafkaSchema(Message message) {
     int compared = 0;
     for (StockMessages stock : releases(message)) {
       Map<String, Object> schema = schema(stock, message);
@@ -130,7 +131,7 @@ class MessagesWithoutApiTest {
               message.name(),
               schema,
               message.type(),
-              // A version with tags may get another one in a later release.
+              // A later release may add tagged fields to a flexible version.
               version ->
                   known(message, version)
                       && (stock == StockMessages.NEWEST
@@ -142,7 +143,7 @@ class MessagesWithoutApiTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void comesBackTheSameFromTheGeneratedClasses(Message message) {
+  void roundTripsThroughApacheKafkaClasses(Message message) {
     int count = 0;
     for (StockMessages stock : releases(message)) {
       Range valid = Range.of(schema(stock, message).get("validVersions"));
@@ -158,7 +159,10 @@ class MessagesWithoutApiTest {
     assertEquals(message.exchanged() * StockRoundTripTest.MESSAGES_PER_VERSION, count);
   }
 
-  /** Those that have the message: all in the newest, and most in the old one. */
+  /**
+   * Returns the releases that define the message. The latest defines all messages, and the old one
+   * most of them.
+   */
   private static List<StockMessages> releases(Message message) {
     return StockMessages.OLD.schema(message.name()) == null
         ? List.of(StockMessages.NEWEST)
@@ -168,7 +172,7 @@ class MessagesWithoutApiTest {
   private static Map<String, Object> schema(StockMessages stock, Message message) {
     Map<String, Object> schema = stock.schema(message.name());
     if (schema == null) {
-      throw new AssertionError("no schema of " + message.name());
+      throw new AssertionError("Apache Kafka has no schema for " + message.name());
     }
     return schema;
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Random values of any message, and their bytes. */
+/** Generates random instances of any message type, and serializes them. */
 final class RandomMessages {
 
   private final Random random;
@@ -19,7 +19,7 @@ final class RandomMessages {
     this.random = new Random(seed);
   }
 
-  /** A message with something in every field that the version has. */
+  /** Returns a message with random values for the fields that exist in the schema's version. */
   Record message(MessageSchema schema) {
     @Nullable Object[] values = schema.defaults();
     for (FieldSchema field : schema.fields()) {
@@ -79,7 +79,7 @@ final class RandomMessages {
     return bytes;
   }
 
-  /** What a codec writes, records included. */
+  /** Serializes a message, including its record batches. */
   static <T extends Record> byte[] written(Codec<T> codec, T message) {
     ByteBuf head = Unpooled.buffer();
     WireWriter writer = new WireWriter(head);

@@ -14,9 +14,9 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The limits that a caller may set act alike in the interpreted and in the compiled codec. */
+/** Tests that read and write limits behave the same in the interpreted and compiled codecs. */
 class ReadLimitsTest {
-  /** Two topics of three partitions: eight entries and ten bytes of text. */
+  /** A request with two topics of three partitions each: eight entries and ten bytes of strings. */
   private static final DescribeProducers.Request REQUEST =
       new DescribeProducers.Request(
           Collections.nCopies(
@@ -26,7 +26,7 @@ class ReadLimitsTest {
     Codec<DescribeProducers.Request> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Request.class, 0);
-    codec.read(encoded(codec)); // the first use compiles it
+    codec.read(encoded(codec)); // the first read triggers compilation
     return codec;
   }
 
@@ -44,7 +44,7 @@ class ReadLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void readsUpToEachLimitAndNoFurther(boolean compiled) {
+  void acceptsMessageAtLimitsAndRejectsMessageAboveThem(boolean compiled) {
     Codec<DescribeProducers.Request> codec = codec(compiled);
     WireReader reader = new WireReader(encoded(codec), new ReadLimits(8, 10, true));
     assertEquals(REQUEST, codec.read(reader));
@@ -56,7 +56,7 @@ class ReadLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void unknownTaggedFieldsAreEntries(boolean compiled) {
+  void unknownTaggedFieldsCountTowardEntryLimit(boolean compiled) {
     byte[] threeEmptyTags = {1, 3, 0, 0, 1, 0, 2, 0};
     Codec<DescribeProducers.Request> codec = codec(compiled);
     assertEquals(List.of(), codec.read(Unpooled.wrappedBuffer(threeEmptyTags)).topics());
@@ -67,7 +67,7 @@ class ReadLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void writingStopsAtTheLimit(boolean compiled) {
+  void writingStopsAtSizeLimit(boolean compiled) {
     Codec<DescribeProducers.Response> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Response.class, 0);

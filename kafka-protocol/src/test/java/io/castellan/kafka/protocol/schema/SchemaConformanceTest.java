@@ -16,29 +16,29 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Every message, every version, every field, compared with the stock schema resources. */
+/** Compares every field of every message version with Apache Kafka's JSON schemas. */
 class SchemaConformanceTest {
 
-  /** Fields that the newest release calls otherwise. */
+  /** Fields that were renamed in the latest release. */
   private static final Map<String, String> RENAMED =
       Map.of("TxnOffsetCommitRequest.generationId", "generationIdOrMemberEpoch");
 
   @Test
-  void everyFieldOfEveryVersionIsThatOfTheNewestRelease() {
+  void allFieldsMatchLatestApacheKafkaSchemas() {
     int compared = compare(StockMessages.NEWEST);
 
     assertTrue(compared > 300, compared + " schemas");
   }
 
   @Test
-  void everyFieldOfEveryVersionIsThatOfTheReleaseBeforeTheOldVersionsWent() {
+  void allFieldsMatchKafka39Schemas() {
     int compared = compare(StockMessages.OLD);
 
     assertTrue(compared > 300, compared + " schemas");
   }
 
   @Test
-  void everyServedVersionIsInOneOfTheReleases() {
+  void everySupportedVersionExistsInAnApacheKafkaRelease() {
     for (ApiKey key : ApiKey.values()) {
       for (String kind : List.of("Request", "Response")) {
         for (short version = key.minVersion(); version <= key.maxVersion(); version++) {
@@ -62,7 +62,8 @@ class SchemaConformanceTest {
     for (ApiKey key : ApiKey.values()) {
       Map<String, Object> request = stock.schema(key.displayName() + "Request");
       if (request != null && "true".equals(request.get("latestVersionUnstable"))) {
-        // A preview: 3.9 has version 0 of the share APIs, which changed before it was released.
+        // Skip unstable versions: Kafka 3.9 has a preview of version 0 of the share APIs, which
+        // changed before release.
         if (stock == StockMessages.OLD) {
           continue;
         }
@@ -81,14 +82,14 @@ class SchemaConformanceTest {
       return 0;
     }
     assertEquals(String.valueOf(key.id()), schema.get("apiKey"), message);
-    // Whether a loss matters is the newest release's word: it changed for names that ids
-    // replaced.
+    // Compare the ignorable flag only with the latest release, because it changed for topic names
+    // that were replaced by topic ids.
     boolean ignorables =
         stock == StockMessages.NEWEST || StockMessages.NEWEST.schema(message) == null;
     return compare(message, schema, StockMessages.ours(key, kind), key::serves, ignorables);
   }
 
-  /** Compares the versions that both have. */
+  /** Compares the versions that both sides define, and returns how many were compared. */
   static int compare(
       String message,
       Map<String, Object> schema,
@@ -123,7 +124,7 @@ class SchemaConformanceTest {
     return ignorables ? text : text.replace(" ignorable", "");
   }
 
-  /** One line for each field that a version has. */
+  /** Appends one line per field that the Apache Kafka schema has in the given version. */
   private static void expect(
       String message,
       String path,
@@ -233,7 +234,7 @@ class SchemaConformanceTest {
     };
   }
 
-  @SuppressWarnings("unchecked") // arrays of objects, by the form of a schema
+  @SuppressWarnings("unchecked") // the schema format guarantees an array of objects
   private static List<Map<String, Object>> objects(@Nullable Object array) {
     return array == null ? List.of() : (List<Map<String, Object>>) array;
   }

@@ -11,8 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Records of share groups and of what they have done, which only the newest release has as they
- * are: they have the fields of its schemas, and random ones come back the same from its classes.
+ * Tests the share group and share state records against the latest Apache Kafka release, the only
+ * one with their current schemas. The fields must match, and random records must round-trip through
+ * its generated classes.
  */
 class ShareRecordsTest {
   record Message(String name, Class<? extends Record> type) {
@@ -38,7 +39,7 @@ class ShareRecordsTest {
 
   @ParameterizedTest
   @MethodSource("values")
-  void areThoseOfTheNewestRelease(Message message) {
+  void matchesLatestApacheKafkaSchemaAndRoundTrips(Message message) {
     Map<String, Object> schema =
         Objects.requireNonNull(StockMessages.NEWEST.schema(message.name()), message::name);
 

@@ -19,13 +19,15 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of one stock release: their schemas, and the classes generated from them. */
+/** Provides the JSON message schemas and generated classes of one Apache Kafka release. */
 final class StockMessages {
 
-  /** The newest release, from the test class path. */
+  /** The latest release, loaded from the test class path. */
   static final StockMessages NEWEST = new StockMessages(StockMessages.class.getClassLoader());
 
-  /** The last release with the versions that 4.0 dropped, in a class loader of its own. */
+  /**
+   * The last release that has the versions removed in Kafka 4.0, loaded in a separate class loader.
+   */
   static final StockMessages OLD = old();
 
   private final ClassLoader loader;
@@ -66,7 +68,7 @@ final class StockMessages {
     }
   }
 
-  /** The record class of our request or response. */
+  /** Returns Castellan's record class for an API's request or response. */
   static Class<? extends Record> ours(ApiKey key, String kind) {
     String name = "io.castellan.kafka.protocol.message." + key.displayName() + "$" + kind;
     try {
@@ -76,7 +78,10 @@ final class StockMessages {
     }
   }
 
-  /** The schema as JSON, or null when this release has no such message or no version of it. */
+  /**
+   * Returns the parsed JSON schema, or null if this release lacks the message or has no valid
+   * versions of it.
+   */
   @Nullable Map<String, Object> schema(String message) {
     try (InputStream in = loader.getResourceAsStream("common/message/" + message + ".json")) {
       if (in == null) {
@@ -85,7 +90,7 @@ final class StockMessages {
       try (JsonParser parser = new JsonFactory().createParser(in)) {
         parser.enable(JsonParser.Feature.ALLOW_COMMENTS);
         parser.nextToken();
-        @SuppressWarnings("unchecked") // a schema is an object
+        @SuppressWarnings("unchecked") // the root of a schema is a JSON object
         Map<String, Object> schema = (Map<String, Object>) Objects.requireNonNull(value(parser));
         return "none".equals(schema.get("validVersions")) ? null : schema;
       }
@@ -100,7 +105,8 @@ final class StockMessages {
       Map<String, Object> object = new LinkedHashMap<>();
       while (parser.nextToken() != JsonToken.END_OBJECT) {
         String name = parser.currentName();
-        if (parser.nextToken() != JsonToken.VALUE_NULL) { // which the generator passes over too
+        if (parser.nextToken() != JsonToken.VALUE_NULL) {
+          // Apache Kafka's generator also ignores null values
           object.put(name, Objects.requireNonNull(value(parser)));
         }
       }
@@ -116,7 +122,10 @@ final class StockMessages {
     return parser.getText();
   }
 
-  /** The generated class of a message, whether of an API, of the consumers or of a record. */
+  /**
+   * Returns the generated class for an API message, consumer protocol message or coordinator
+   * record.
+   */
   private Class<?> generated(String message) throws ClassNotFoundException {
     for (String name :
         List.of(
@@ -131,7 +140,7 @@ final class StockMessages {
     return loader.loadClass("org.apache.kafka.coordinator.group.generated." + message);
   }
 
-  /** Reads a message with the generated class and writes it again. */
+  /** Deserializes a message with the generated class and serializes it again. */
   byte[] rewritten(String message, short version, byte[] bytes) {
     try {
       Class<?> type = generated(message);
@@ -158,7 +167,7 @@ final class StockMessages {
     }
   }
 
-  /** A range of versions, inclusive. */
+  /** An inclusive range of versions. */
   record Range(int first, int last) {
     static Range of(@Nullable Object text) {
       String range = text == null ? "none" : text.toString().trim();

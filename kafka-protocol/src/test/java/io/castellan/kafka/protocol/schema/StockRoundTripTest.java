@@ -12,19 +12,22 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Random messages go through the generated classes of both releases and come back the same. */
+/**
+ * Tests that random messages round-trip unchanged through the generated classes of both Apache
+ * Kafka releases.
+ */
 class StockRoundTripTest {
 
   private static final long SEED = Long.getLong("castellan.seed", 20260101);
   static final int MESSAGES_PER_VERSION = 12;
 
   @Test
-  void theNewestReleaseReadsWhatWeWriteAndWritesItTheSame() {
+  void messagesRoundTripThroughLatestApacheKafka() {
     assertTrue(roundTrips(StockMessages.NEWEST) > 3000);
   }
 
   @Test
-  void theReleaseWithTheOldVersionsReadsWhatWeWriteAndWritesItTheSame() {
+  void messagesRoundTripThroughKafka39() {
     assertTrue(roundTrips(StockMessages.OLD) > 3000);
   }
 
@@ -56,7 +59,7 @@ class StockRoundTripTest {
     return roundTrips(stock, key.displayName() + kind, version, StockMessages.ours(key, kind));
   }
 
-  /** How many messages went there and back. */
+  /** Round-trips random messages of one version, and returns how many were checked. */
   static <T extends Record> int roundTrips(
       StockMessages stock, String name, short version, Class<T> type) {
     Codec<T> codec = Codecs.interpreted().of(type, version);

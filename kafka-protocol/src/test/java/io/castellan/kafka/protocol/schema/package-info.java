@@ -1,4 +1,4 @@
-/** Proof that the messages are those of the stock classes, byte for byte. */
+/** Tests that messages serialize byte for byte like Apache Kafka's generated classes. */
 @NullMarked
 package io.castellan.kafka.protocol.schema;
 

@@ -7,49 +7,52 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * One entry of an access control list.
+ * One entry of a znode's ACL.
  *
- * @param perms bits of {@link Permission}
- * @param id whom they are granted to
+ * @param perms a bit mask of {@link Permission} values
+ * @param id the identity that the permissions are granted to
  */
 public record Acl(int perms, Id id) {
-  /** The least number of bytes that an entry takes. */
+  /** The minimum serialized size of an entry. */
   public static final int MIN_BYTES = 4 + Id.MIN_BYTES;
 
-  /** Everyone may do everything. */
+  /** The ACL that grants all permissions to everyone. */
   public static final List<Acl> OPEN = List.of(new Acl(Permission.ALL, Id.ANYONE));
 
-  /** Everyone may read. */
+  /** The ACL that grants read permission to everyone. */
   public static final List<Acl> READ_ONLY = List.of(new Acl(Permission.READ.bit(), Id.ANYONE));
 
-  /** Whoever creates the node may do everything. */
+  /** The ACL that grants all permissions to the znode's creator. */
   public static final List<Acl> CREATOR_ALL = List.of(new Acl(Permission.ALL, Id.AUTH));
 
   /** A total order that is consistent with {@link #equals}. */
   public static final Comparator<Acl> ORDER = Acl::compare;
 
-  /** Reads an entry. */
   public static Acl read(JuteReader reader) {
     return new Acl(reader.readInt("perms"), Id.read(reader));
   }
 
-  /** Reads a list; a null one reads as empty, which means the same. */
+  /**
+   * Reads the ACL of a request or response. A null list is read as an empty list, which is
+   * equivalent.
+   */
   public static List<Acl> readList(JuteReader reader) {
     return reader.readList("acl", MIN_BYTES, Acl::read);
   }
 
-  /** Reads the list of a transaction; Apache ZooKeeper applies a null one as {@link #OPEN}. */
+  /**
+   * Reads the ACL of a transaction. A null list is read as {@link #OPEN}, which is how Apache
+   * ZooKeeper applies it.
+   */
   public static List<Acl> readStoredList(JuteReader reader) {
     List<Acl> acl = reader.readNullableList("acl", MIN_BYTES, Acl::read);
     return acl == null ? OPEN : acl;
   }
 
-  /** Writes a list. */
   public static void writeList(List<Acl> acl, JuteWriter writer) {
     writer.writeList(acl, Acl::write);
   }
 
-  /** Writes this entry. */
   public void write(JuteWriter writer) {
     writer.writeInt(perms);
     id.write(writer);

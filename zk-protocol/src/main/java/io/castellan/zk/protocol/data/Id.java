@@ -5,19 +5,22 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.jute.NullString;
 
 /**
- * An identity: who someone is under one authentication scheme.
+ * An identity under one authentication scheme.
  *
- * @param scheme such as {@code world}, {@code digest} or {@code ip}
- * @param id the identity in the scheme's own form, such as {@code anyone} or {@code user:hash}
+ * @param scheme the scheme, such as {@code world}, {@code digest} or {@code ip}
+ * @param id the scheme-specific identifier, such as {@code anyone} or {@code user:hash}
  */
 public record Id(String scheme, String id) {
-  /** The least number of bytes that an identity takes. */
+  /** The minimum serialized size of an identity. */
   public static final int MIN_BYTES = 8;
 
-  /** Everyone. */
+  /** The identity that matches every client. */
   public static final Id ANYONE = new Id("world", "anyone");
 
-  /** Whoever sends the request; a server replaces it by the identities of the connection. */
+  /**
+   * A placeholder that the server replaces with the requesting connection's authenticated
+   * identities.
+   */
   public static final Id AUTH = new Id("auth", "");
 
   /** Reads an identity; a null scheme or id reads as {@link NullString#MARKER}. */
@@ -25,7 +28,6 @@ public record Id(String scheme, String id) {
     return new Id(reader.readStringOrMarker("scheme"), reader.readStringOrMarker("id"));
   }
 
-  /** Writes this identity. */
   public void write(JuteWriter writer) {
     writer.writeString(scheme);
     writer.writeString(id);

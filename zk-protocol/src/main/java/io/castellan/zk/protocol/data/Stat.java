@@ -4,19 +4,18 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * A node's properties as clients see them.
+ * A znode's metadata as returned to clients.
  *
- * @param czxid the zxid of the transaction that created the node
- * @param mzxid the zxid of the last change of its data
- * @param ctimeMs when it was created, by the leader's wall clock
- * @param mtimeMs when its data last changed, by the leader's wall clock
- * @param version how often its data has been replaced
- * @param cversion how many children have been created and deleted
- * @param aversion how often its access control list has been replaced
- * @param ephemeralOwner the session that owns it, or 0
- * @param dataLength the size of its data in bytes
- * @param numChildren how many children it has
- * @param pzxid the zxid of the last creation or deletion of a child
+ * @param czxid the zxid of the transaction that created the znode
+ * @param mzxid the zxid of the last data change
+ * @param ctimeMs the creation time, from the leader's wall clock
+ * @param mtimeMs the time of the last data change, from the leader's wall clock
+ * @param version the number of data changes
+ * @param cversion the number of child creations and deletions
+ * @param aversion the number of ACL changes
+ * @param ephemeralOwner the id of the owning session, or 0 if the znode is not ephemeral
+ * @param dataLength the size of the data in bytes
+ * @param pzxid the zxid of the last child creation or deletion
  */
 public record Stat(
     long czxid,
@@ -30,10 +29,9 @@ public record Stat(
     int dataLength,
     int numChildren,
     long pzxid) {
-  /** How many bytes a stat takes. */
+  /** The serialized size of a stat. */
   public static final int BYTES = 68;
 
-  /** Reads a stat. */
   public static Stat read(JuteReader reader) {
     return new Stat(
         reader.readLong("czxid"),
@@ -49,7 +47,6 @@ public record Stat(
         reader.readLong("pzxid"));
   }
 
-  /** Writes this stat. */
   public void write(JuteWriter writer) {
     writer.writeLong(czxid);
     writer.writeLong(mzxid);

@@ -4,20 +4,20 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * A node's properties as they are stored. Two of them differ from what clients see in {@link Stat}:
- * {@code cversion} counts creations of children only, so that it never goes back, and {@code
- * ephemeralOwner} also says what kind of node this is.
+ * A znode's metadata as stored. Two fields differ from the client-visible {@link Stat}: {@code
+ * cversion} counts only child creations, so it never decreases, and {@code ephemeralOwner} also
+ * encodes the znode's type.
  *
- * @param czxid the zxid of the transaction that created the node
- * @param mzxid the zxid of the last change of its data
- * @param ctimeMs when it was created, by the leader's wall clock
- * @param mtimeMs when its data last changed, by the leader's wall clock
- * @param version how often its data has been replaced
- * @param cversion how many children have been created
- * @param aversion how often its access control list has been replaced
- * @param ephemeralOwner the session that owns it, 0 for none, {@link Long#MIN_VALUE} for a
- *     container, an encoded time to live
- * @param pzxid the zxid of the last creation or deletion of a child
+ * @param czxid the zxid of the transaction that created the znode
+ * @param mzxid the zxid of the last data change
+ * @param ctimeMs the creation time, from the leader's wall clock
+ * @param mtimeMs the time of the last data change, from the leader's wall clock
+ * @param version the number of data changes
+ * @param cversion the number of child creations
+ * @param aversion the number of ACL changes
+ * @param ephemeralOwner the id of the owning session, 0 for a persistent znode, {@link
+ *     Long#MIN_VALUE} for a container, or an encoded TTL
+ * @param pzxid the zxid of the last child creation or deletion
  */
 public record StatPersisted(
     long czxid,
@@ -29,10 +29,9 @@ public record StatPersisted(
     int aversion,
     long ephemeralOwner,
     long pzxid) {
-  /** How many bytes one takes. */
+  /** The serialized size of a persisted stat. */
   public static final int BYTES = 60;
 
-  /** Reads one. */
   public static StatPersisted read(JuteReader reader) {
     return new StatPersisted(
         reader.readLong("czxid"),
@@ -46,7 +45,6 @@ public record StatPersisted(
         reader.readLong("pzxid"));
   }
 
-  /** Writes this one. */
   public void write(JuteWriter writer) {
     writer.writeLong(czxid);
     writer.writeLong(mzxid);

@@ -1,7 +1,4 @@
-/**
- * Records that requests, replies, transactions and snapshots share. They are values: written once,
- * never changed.
- */
+/** Immutable records that are shared by requests, responses, transactions and snapshots. */
 @NullMarked
 package io.castellan.zk.protocol.data;
 

@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads jute values from a buffer, moving its reader index. Owned by one thread; never takes or
- * gives up a reference to the buffer.
+ * Reads Jute values from a buffer, advancing its reader index. Not thread-safe. It never retains or
+ * releases the buffer.
  *
- * <p>Each method names the field that it reads, for the text of the {@link JuteException} that it
- * throws when the bytes end early or a length is out of bounds. No method allocates more than a
- * small multiple of the bytes that are present.
+ * <p>Each method takes the field's name, for the {@link JuteException} that it throws if the data
+ * is truncated or a length is invalid. No method allocates more than a small multiple of the
+ * remaining bytes.
  */
 public final class JuteReader {
   private static final byte[] NO_BYTES = {};
@@ -23,15 +23,15 @@ public final class JuteReader {
   private final ByteBuf buf;
   private final int maxLengthBytes;
 
-  /** Reads from {@code buf} under the default cap on lengths. */
+  /** Creates a reader with the default length limit. */
   public JuteReader(ByteBuf buf) {
     this(buf, JuteLimits.DEFAULT_MAX_LENGTH_BYTES);
   }
 
   /**
-   * Reads from {@code buf}.
+   * Creates a reader with the given length limit.
    *
-   * @param maxLengthBytes the longest string or byte array to accept, see {@link
+   * @param maxLengthBytes the maximum length of a string or byte array; see {@link
    *     JuteLimits#maxLengthBytes}
    */
   public JuteReader(ByteBuf buf, int maxLengthBytes) {
@@ -42,40 +42,36 @@ public final class JuteReader {
   /** Reads one element of a vector. */
   @FunctionalInterface
   public interface Element<T> {
-    /** Reads the next element. */
     T read(JuteReader reader);
   }
 
-  /** Returns how many bytes are left. */
+  /** Returns the number of unread bytes. */
   public int remaining() {
     return buf.readableBytes();
   }
 
-  /** Reads one byte; any value but zero is true. */
+  /** Reads a one-byte boolean; any nonzero value is true. */
   public boolean readBoolean(String field) {
     need(field, Byte.BYTES);
     return buf.readByte() != 0;
   }
 
-  /** Reads a byte. */
   public byte readByte(String field) {
     need(field, Byte.BYTES);
     return buf.readByte();
   }
 
-  /** Reads an int. */
   public int readInt(String field) {
     need(field, Integer.BYTES);
     return buf.readInt();
   }
 
-  /** Reads a long. */
   public long readLong(String field) {
     need(field, Long.BYTES);
     return buf.readLong();
   }
 
-  /** Returns the int that comes next without moving past it. */
+  /** Returns the next int without advancing the reader index. */
   public int peekInt(String field) {
     need(field, Integer.BYTES);
     return buf.getInt(buf.readerIndex());
@@ -96,7 +92,7 @@ public final class JuteReader {
     return value == null ? NullString.MARKER : value;
   }
 
-  /** Reads a string or null. Bytes that are not UTF-8 become U+FFFD. */
+  /** Reads a nullable string. Invalid UTF-8 bytes are decoded as U+FFFD. */
   public @Nullable String readNullableString(String field) {
     int length = readLength(field);
     if (length == NULL_LENGTH) {
@@ -107,7 +103,7 @@ public final class JuteReader {
     return value;
   }
 
-  /** Reads a byte array or null; the array is a copy that the caller owns. */
+  /** Reads a nullable byte array, returning a copy that the caller owns. */
   public byte @Nullable [] readBuffer(String field) {
     int length = readLength(field);
     if (length == NULL_LENGTH) {
@@ -122,8 +118,8 @@ public final class JuteReader {
   }
 
   /**
-   * Reads a byte array as a reader of its own, which ends where the array ends. Nothing is copied:
-   * it reads the same buffer and is valid as long as that is.
+   * Returns a reader over the contents of the next byte array. The new reader shares this reader's
+   * buffer and is valid only as long as that buffer is.
    */
   public JuteReader readNested(String field) {
     int length = readLength(field);
@@ -134,17 +130,20 @@ public final class JuteReader {
   }
 
   /**
-   * Reads a vector; a null one reads as empty.
+   * Reads a vector, returning an empty list if it is null.
    *
-   * @param minElementBytes the least number of bytes that one element takes, by which the count is
-   *     judged before it is believed
+   * @param minElementBytes the minimum serialized size of an element, used to validate the element
+   *     count
    */
   public <T> List<T> readList(String field, int minElementBytes, Element<T> element) {
     List<T> list = readNullableList(field, minElementBytes, element);
     return list == null ? List.of() : list;
   }
 
-  /** Reads a vector or null; otherwise as {@link #readList}. The list cannot be changed. */
+  /**
+   * Reads a vector like {@link #readList}, but returns null for a null vector. The list is
+   * unmodifiable.
+   */
   public <T> @Nullable List<T> readNullableList(
       String field, int minElementBytes, Element<T> element) {
     int count = readInt(field + " count");

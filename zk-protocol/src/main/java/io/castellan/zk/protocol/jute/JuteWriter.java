@@ -7,40 +7,37 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes jute values to a buffer, which grows as needed. Owned by one thread; never takes or gives
- * up a reference to the buffer.
+ * Writes Jute values to a buffer, which grows as needed. Not thread-safe. It never retains or
+ * releases the buffer.
  */
 public final class JuteWriter {
   private static final int NULL_LENGTH = -1;
 
   private final ByteBuf buf;
 
-  /** Writes at the writer index of {@code buf}. */
+  /** Creates a writer that appends at the buffer's writer index. */
   public JuteWriter(ByteBuf buf) {
     this.buf = buf;
   }
 
-  /** Returns the buffer that is written to. */
+  /** Returns the underlying buffer. */
   public ByteBuf buffer() {
     return buf;
   }
 
-  /** Writes one byte, 1 or 0. */
+  /** Writes a boolean as one byte, 1 or 0. */
   public void writeBoolean(boolean value) {
     buf.writeByte(value ? 1 : 0);
   }
 
-  /** Writes a byte. */
   public void writeByte(int value) {
     buf.writeByte(value);
   }
 
-  /** Writes an int. */
   public void writeInt(int value) {
     buf.writeInt(value);
   }
 
-  /** Writes a long. */
   public void writeLong(long value) {
     buf.writeLong(value);
   }
@@ -74,10 +71,10 @@ public final class JuteWriter {
   }
 
   /**
-   * Leaves room for a length, which {@link #endLength} fills in: how a byte array that holds a
-   * record, or a whole frame, is written without knowing its size first.
+   * Reserves space for a length prefix that {@link #endLength} fills in later. Use it to write a
+   * nested record or a frame whose size is not yet known.
    *
-   * @return a mark for {@link #endLength}
+   * @return the mark to pass to {@link #endLength}
    */
   public int beginLength() {
     int mark = buf.writerIndex();
@@ -90,7 +87,7 @@ public final class JuteWriter {
     buf.setInt(mark, buf.writerIndex() - mark - Integer.BYTES);
   }
 
-  /** Writes a vector or null, each element by {@code element}. */
+  /** Writes a nullable vector, using {@code element} to write each element. */
   public <T> void writeList(@Nullable List<T> list, BiConsumer<T, JuteWriter> element) {
     if (list == null) {
       buf.writeInt(NULL_LENGTH);
@@ -118,7 +115,7 @@ public final class JuteWriter {
     return bytes;
   }
 
-  /** Encodes one UTF-16 code unit by itself; a surrogate too, see the package's description. */
+  /** Encodes one UTF-16 code unit. Surrogates are encoded individually, as in Apache ZooKeeper. */
   private void writeCodeUnit(char c) {
     if (c < 0x80) {
       buf.writeByte(c);

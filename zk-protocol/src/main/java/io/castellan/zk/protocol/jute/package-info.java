@@ -1,14 +1,14 @@
 /**
- * The primitive encoding beneath every ZooKeeper message and file: big-endian numbers, and strings,
- * byte arrays and vectors that carry their length in front.
+ * Jute, the encoding of all ZooKeeper messages and files: big-endian numbers, and length-prefixed
+ * strings, byte arrays and vectors.
  *
- * <p>A length comes from a stranger. It is compared with a cap and with the bytes that are there
- * before anything of that size is allocated; a violation is a {@link
- * io.castellan.zk.protocol.jute.JuteException} that names the field.
+ * <p>Lengths are untrusted. Each is checked against a limit and against the remaining bytes before
+ * anything is allocated. A violation throws a {@link io.castellan.zk.protocol.jute.JuteException}
+ * that names the field.
  *
- * <p>What looks wrong and is right: the writer encodes each half of a surrogate pair by itself, in
- * three bytes, as the stock writer does, although that is not UTF-8; checksums over our files and
- * those of a stock server must agree on the same transaction.
+ * <p>Like Apache ZooKeeper, the writer encodes each half of a surrogate pair separately in three
+ * bytes, although that is not valid UTF-8. The same transaction must have the same checksum in
+ * Castellan's files and in Apache ZooKeeper's.
  */
 @NullMarked
 package io.castellan.zk.protocol.jute;

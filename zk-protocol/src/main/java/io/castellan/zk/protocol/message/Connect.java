@@ -5,14 +5,14 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first frame in each direction, which opens a session or takes one up again. No header stands
- * before it.
+ * The connect handshake, which creates or resumes a session. It is the first frame in each
+ * direction and has no header.
  *
- * <p>Clients older than 3.4 and some small ones do not send the read-only flag, and do not expect
- * it back: its presence is part of the message.
+ * <p>Clients older than 3.4, and some minimal clients, omit the read-only flag and do not expect it
+ * in the response. The records therefore track whether it is present.
  */
 public final class Connect {
-  /** How many bytes a session's password has. */
+  /** The length of a session password. */
   public static final int PASSWORD_BYTES = 16;
 
   private static final byte[] NO_BYTES = {};
@@ -29,15 +29,14 @@ public final class Connect {
   }
 
   /**
-   * What session the client wants.
+   * The connect request.
    *
    * @param protocolVersion always 0
    * @param lastZxidSeen the highest zxid that the client has seen on any server
-   * @param timeoutMs the session timeout wanted
-   * @param sessionId 0 for a new session
-   * @param password what the server gave for this session; any bytes for a new one
-   * @param readOnly whether a server without a quorum will do; null when the client did not send
-   *     the flag
+   * @param timeoutMs the requested session timeout
+   * @param sessionId the session to resume, or 0 for a new session
+   * @param password the session's password; ignored for a new session
+   * @param readOnly whether the client accepts a read-only server, or null if it omitted the flag
    */
   public record Request(
       int protocolVersion,
@@ -46,7 +45,6 @@ public final class Connect {
       long sessionId,
       byte[] password,
       @Nullable Boolean readOnly) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readInt("protocolVersion"),
@@ -57,7 +55,6 @@ public final class Connect {
           readFlag(reader));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeInt(protocolVersion);
       writer.writeLong(lastZxidSeen);
@@ -71,14 +68,13 @@ public final class Connect {
   }
 
   /**
-   * What session the client has got.
+   * The connect response.
    *
    * @param protocolVersion always 0
-   * @param timeoutMs the session timeout agreed, or 0 when the session asked for is not valid
-   * @param sessionId 0 when the session asked for is not valid
-   * @param password what the client must show to take up the session again
-   * @param readOnly whether this server is without a quorum; null when the request did not carry
-   *     the flag
+   * @param timeoutMs the negotiated session timeout, or 0 if the requested session is invalid
+   * @param sessionId the session id, or 0 if the requested session is invalid
+   * @param password the password needed to resume the session
+   * @param readOnly whether the server is read-only, or null if the request omitted the flag
    */
   public record Response(
       int protocolVersion,
@@ -86,7 +82,6 @@ public final class Connect {
       long sessionId,
       byte[] password,
       @Nullable Boolean readOnly) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(
           reader.readInt("protocolVersion"),
@@ -96,7 +91,6 @@ public final class Connect {
           readFlag(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       writer.writeInt(protocolVersion);
       writer.writeInt(timeoutMs);

@@ -7,23 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * create (1): makes a node. createContainer (19) has the same request; its response is that of
- * {@link Create2}.
+ * The create operation (opcode 1), which creates a znode. createContainer (opcode 19) uses the same
+ * request and the response of {@link Create2}.
  */
 public final class Create {
   private Create() {}
 
   /**
-   * What to make.
+   * The create request.
    *
-   * @param path the path wanted; a sequential node gets ten digits more
-   * @param data the node's data, which may be null
-   * @param acl the access control list
+   * @param path the requested path; a sequential znode has ten digits appended
    * @param flags the code of a {@link io.castellan.zk.protocol.CreateMode}
    */
   public record Request(String path, byte @Nullable [] data, List<Acl> acl, int flags)
       implements MultiOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readStringOrMarker("path"),
@@ -42,12 +39,11 @@ public final class Create {
   }
 
   /**
-   * What was made.
+   * The create response.
    *
-   * @param path the path made, number included
+   * @param path the path of the new znode, including any sequence number
    */
   public record Response(String path) implements MultiResult {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readString("path"));
     }

@@ -5,20 +5,19 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * create2 (15), createContainer (19) and createTTL (21): their common response. The request of the
- * first two is that of {@link Create}, that of the last {@link CreateTtl}.
+ * The response shared by create2 (opcode 15), createContainer (19) and createTTL (21). The first
+ * two use the request of {@link Create}, and createTTL uses that of {@link CreateTtl}.
  */
 public final class Create2 {
   private Create2() {}
 
   /**
-   * What was made.
+   * The create2 response.
    *
-   * @param path the path made, number included
-   * @param stat the new node's properties
+   * @param path the path of the new znode, including any sequence number
+   * @param stat the new znode's stat
    */
   public record Response(String path, Stat stat) implements MultiResult {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readString("path"), Stat.read(reader));
     }

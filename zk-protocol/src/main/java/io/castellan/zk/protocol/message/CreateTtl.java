@@ -7,24 +7,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * createTTL (21): makes a node that the server deletes when it is unused for a while. Its response
- * is that of {@link Create2}.
+ * The createTTL operation (opcode 21), which creates a znode that the server deletes once its TTL
+ * expires. It uses the response of {@link Create2}.
  */
 public final class CreateTtl {
   private CreateTtl() {}
 
   /**
-   * What to make.
+   * The createTTL request.
    *
-   * @param path the path wanted; a sequential node gets ten digits more
-   * @param data the node's data, which may be null
-   * @param acl the access control list
+   * @param path the requested path; a sequential znode has ten digits appended
    * @param flags the code of a {@link io.castellan.zk.protocol.CreateMode}
-   * @param ttlMs how long the node may go without a change and without children
+   * @param ttlMs the time after which the znode is deleted if it is unmodified and has no children
    */
   public record Request(String path, byte @Nullable [] data, List<Acl> acl, int flags, long ttlMs)
       implements MultiOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readStringOrMarker("path"),

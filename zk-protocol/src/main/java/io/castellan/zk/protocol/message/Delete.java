@@ -3,18 +3,16 @@ package io.castellan.zk.protocol.message;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
-/** delete (2): deletes a node without children. */
+/** The delete operation (opcode 2), which deletes a znode that has no children. */
 public final class Delete {
   private Delete() {}
 
   /**
-   * What to delete.
+   * The delete request.
    *
-   * @param path the node's path
-   * @param version the version that the node must have, or -1 for any
+   * @param version the expected version, or -1 to match any
    */
   public record Request(String path, int version) implements MultiOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readStringOrMarker("path"), reader.readInt("version"));
     }
@@ -26,7 +24,7 @@ public final class Delete {
     }
   }
 
-  /** Nothing, and no bytes; stands for the success inside a multi. */
+  /** The empty result of a successful delete in a multi. */
   public record Response() implements MultiResult {
     @Override
     public void write(JuteWriter writer) {}

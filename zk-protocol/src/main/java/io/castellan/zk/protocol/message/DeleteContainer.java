@@ -4,24 +4,18 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * deleteContainer (20): deletes an empty container or an expired TTL node. Servers ask it of
- * themselves; clients may not.
+ * The deleteContainer operation (opcode 20), which deletes an empty container or an expired TTL
+ * znode. Only servers may issue it.
  */
 public final class DeleteContainer {
   private DeleteContainer() {}
 
-  /**
-   * What to delete.
-   *
-   * @param path the node's path
-   */
+  /** The deleteContainer request. */
   public record Request(String path) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readString("path"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(path);
     }

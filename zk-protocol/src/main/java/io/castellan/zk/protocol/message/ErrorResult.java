@@ -4,13 +4,13 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * The outcome of a part of a multi that failed, or that stood in a multi that failed.
+ * The result of a failed operation in a multi or multiRead. When a multi fails, all of its
+ * operations have this result.
  *
- * @param err the code of a {@link io.castellan.zk.protocol.KeeperError}; 0 for a part before the
- *     one that failed
+ * @param err the code of a {@link io.castellan.zk.protocol.KeeperError}, or 0 for an operation that
+ *     precedes the failed one
  */
 public record ErrorResult(int err) implements MultiResult {
-  /** Reads an outcome. */
   public static ErrorResult read(JuteReader reader) {
     return new ErrorResult(reader.readInt("err"));
   }

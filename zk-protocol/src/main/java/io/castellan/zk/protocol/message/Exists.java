@@ -4,41 +4,32 @@ import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
-/** exists (3): answers whether a node exists. */
+/** The exists operation (opcode 3), which returns a znode's stat if the znode exists. */
 public final class Exists {
   private Exists() {}
 
   /**
-   * What to look for.
+   * The exists request.
    *
-   * @param path the node's path
-   * @param watch whether to leave a watch, which a missing node gets too
+   * @param watch whether to set a watch, even if the znode does not exist
    */
   public record Request(String path, boolean watch) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readString("path"), reader.readBoolean("watch"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(path);
       writer.writeBoolean(watch);
     }
   }
 
-  /**
-   * What was found.
-   *
-   * @param stat the node's properties
-   */
+  /** The exists response. */
   public record Response(Stat stat) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(Stat.read(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       stat.write(writer);
     }

@@ -6,40 +6,27 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** getACL (6): answers a node's access control list. */
+/** The getACL operation (opcode 6), which returns a znode's ACL and stat. */
 public final class GetAcl {
   private GetAcl() {}
 
-  /**
-   * What to read.
-   *
-   * @param path the node's path
-   */
+  /** The getACL request. */
   public record Request(String path) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readString("path"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(path);
     }
   }
 
-  /**
-   * What was read.
-   *
-   * @param acl the access control list
-   * @param stat the node's properties
-   */
+  /** The getACL response. */
   public record Response(List<Acl> acl, Stat stat) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(Acl.readList(reader), Stat.read(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       Acl.writeList(acl, writer);
       stat.write(writer);

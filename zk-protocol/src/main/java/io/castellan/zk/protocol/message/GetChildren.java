@@ -4,18 +4,16 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** getChildren (8): answers the names of a node's children. */
+/** The getChildren operation (opcode 8), which lists a znode's children. */
 public final class GetChildren {
   private GetChildren() {}
 
   /**
-   * What to read.
+   * The getChildren request.
    *
-   * @param path the node's path
-   * @param watch whether to leave a watch
+   * @param watch whether to set a child watch
    */
   public record Request(String path, boolean watch) implements MultiReadOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readStringOrMarker("path"), reader.readBoolean("watch"));
     }
@@ -28,12 +26,11 @@ public final class GetChildren {
   }
 
   /**
-   * What was read.
+   * The getChildren response.
    *
-   * @param children names, not paths, in no order
+   * @param children the children's names (not full paths), in no particular order
    */
   public record Response(List<String> children) implements MultiResult {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readStrings("children"));
     }

@@ -5,23 +5,20 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** getChildren2 (12): answers the names of a node's children, and its properties. */
+/** The getChildren2 operation (opcode 12), which lists a znode's children and returns its stat. */
 public final class GetChildren2 {
   private GetChildren2() {}
 
   /**
-   * What to read.
+   * The getChildren2 request.
    *
-   * @param path the node's path
-   * @param watch whether to leave a watch
+   * @param watch whether to set a child watch
    */
   public record Request(String path, boolean watch) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readString("path"), reader.readBoolean("watch"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(path);
       writer.writeBoolean(watch);
@@ -29,18 +26,16 @@ public final class GetChildren2 {
   }
 
   /**
-   * What was read.
+   * The getChildren2 response.
    *
-   * @param children names, not paths, in no order
-   * @param stat the node's properties
+   * @param children the children's names (not full paths), in no particular order
+   * @param stat the parent znode's stat
    */
   public record Response(List<String> children, Stat stat) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readStrings("children"), Stat.read(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       writer.writeStrings(children);
       stat.write(writer);

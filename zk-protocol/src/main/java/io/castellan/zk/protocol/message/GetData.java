@@ -5,18 +5,16 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
-/** getData (4): answers a node's data. */
+/** The getData operation (opcode 4), which returns a znode's data and stat. */
 public final class GetData {
   private GetData() {}
 
   /**
-   * What to read.
+   * The getData request.
    *
-   * @param path the node's path
-   * @param watch whether to leave a watch
+   * @param watch whether to set a data watch
    */
   public record Request(String path, boolean watch) implements MultiReadOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readStringOrMarker("path"), reader.readBoolean("watch"));
     }
@@ -28,14 +26,8 @@ public final class GetData {
     }
   }
 
-  /**
-   * What was read.
-   *
-   * @param data the node's data, which may be null
-   * @param stat the node's properties
-   */
+  /** The getData response. */
   public record Response(byte @Nullable [] data, Stat stat) implements MultiResult {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readBuffer("data"), Stat.read(reader));
     }

@@ -5,39 +5,38 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** getEphemerals (103): lists ephemeral nodes of the session that asks. */
+/**
+ * The getEphemerals operation (opcode 103), which lists the ephemeral znodes of the caller's
+ * session.
+ */
 public final class GetEphemerals {
   private GetEphemerals() {}
 
   /**
-   * Which nodes.
+   * The getEphemerals request.
    *
-   * @param prefixPath how the paths begin; null stands for all
+   * @param prefixPath the path prefix to match, or null for all
    */
   public record Request(@Nullable String prefixPath) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(reader.readNullableString("prefixPath"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(prefixPath);
     }
   }
 
   /**
-   * The nodes found.
+   * The getEphemerals response.
    *
-   * @param ephemerals paths
+   * @param ephemerals the full paths of the matching znodes
    */
   public record Response(List<String> ephemerals) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readStrings("ephemerals"));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       writer.writeStrings(ephemerals);
     }

@@ -11,27 +11,27 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** multi (14): several writes that happen together, under one zxid, or not at all. */
+/** The multi operation (opcode 14), which applies several writes atomically under one zxid. */
 public final class Multi {
   private static final int NO_ERROR_YET = -1;
 
   private Multi() {}
 
   /**
-   * One write of a multi.
+   * One operation in a multi.
    *
-   * @param type which operation; create, create2 and createContainer have the same body
-   * @param op its body
+   * @param type the opcode, which distinguishes create, create2 and createContainer because they
+   *     share a request type
+   * @param op the operation's request
    */
   public record Part(OpCode type, MultiOp op) {}
 
   /**
-   * The writes.
+   * The multi request.
    *
-   * @param parts in the order in which they happen
+   * @param parts the operations, in execution order
    */
   public record Request(List<Part> parts) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       List<Part> parts = new ArrayList<>();
       for (MultiHeader header = MultiHeader.read(reader);
@@ -42,7 +42,6 @@ public final class Multi {
       return new Request(Collections.unmodifiableList(parts));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       for (Part part : parts) {
         new MultiHeader(part.type.code(), false, NO_ERROR_YET).write(writer);
@@ -53,17 +52,15 @@ public final class Multi {
   }
 
   /**
-   * The outcomes. When one write failed, all of them are {@link ErrorResult}.
+   * The multi response. If any operation failed, every result is an {@link ErrorResult}.
    *
-   * @param results one for each part, in order
+   * @param results one result per operation, in order
    */
   public record Response(List<MultiResult> results) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(MultiResult.readAll(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       MultiResult.writeAll(results, writer);
     }
@@ -97,7 +94,8 @@ public final class Multi {
   }
 
   /**
-   * In a multi the flags make a container too, whatever the type; on its own only the type does.
+   * Inside a multi, the container flag makes any create opcode a createContainer. Outside a multi,
+   * only the opcode does.
    */
   private static Part create(OpCode type, Create.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());
@@ -107,7 +105,10 @@ public final class Multi {
     return new Part(mode.isContainer() ? OpCode.CREATE_CONTAINER : type, create);
   }
 
-  /** Flags that say nothing of a time to live make what a plain create would make of them. */
+  /**
+   * Converts a createTTL whose flags are not a TTL mode to the equivalent create or
+   * createContainer.
+   */
   private static Part createTtl(CreateTtl.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());
     if (mode != null && mode.isTtl()) {

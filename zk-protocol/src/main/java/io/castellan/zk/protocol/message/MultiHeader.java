@@ -4,11 +4,11 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * What stands before each part of a multi, and after the last.
+ * The header that precedes each operation or result in a multi, and that also terminates the list.
  *
- * @param type the code of the part's operation; -1 for an error and for the end
- * @param done whether this is the end
- * @param err -1 in requests and at the end; in responses the part's error code
+ * @param type the opcode, or -1 for an error result and for the terminator
+ * @param done whether this header is the terminator
+ * @param err the operation's error code in a response; -1 in a request and in the terminator
  */
 record MultiHeader(int type, boolean done, int err) {
   static final MultiHeader END = new MultiHeader(-1, true, -1);

@@ -8,19 +8,21 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** multiRead (22): several reads in one request, each of which succeeds or fails by itself. */
+/**
+ * The multiRead operation (opcode 22), which performs several reads that succeed or fail
+ * independently.
+ */
 public final class MultiRead {
   private static final int NO_ERROR_YET = -1;
 
   private MultiRead() {}
 
   /**
-   * The reads.
+   * The multiRead request.
    *
-   * @param ops in the order in which they are answered
+   * @param ops the reads, in the order of their results
    */
   public record Request(List<MultiReadOp> ops) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       List<MultiReadOp> ops = new ArrayList<>();
       for (MultiHeader header = MultiHeader.read(reader);
@@ -31,7 +33,6 @@ public final class MultiRead {
       return new Request(Collections.unmodifiableList(ops));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       for (MultiReadOp op : ops) {
         OpCode type = op instanceof GetData.Request ? OpCode.GET_DATA : OpCode.GET_CHILDREN;
@@ -43,17 +44,15 @@ public final class MultiRead {
   }
 
   /**
-   * The outcomes.
+   * The multiRead response.
    *
-   * @param results one for each read, in order
+   * @param results one result per read, in order
    */
   public record Response(List<MultiResult> results) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(MultiResult.readAll(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       MultiResult.writeAll(results, writer);
     }

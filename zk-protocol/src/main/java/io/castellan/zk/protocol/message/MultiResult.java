@@ -9,7 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The outcome of one part of a multi or multiRead. */
+/** The result of one operation in a multi or multiRead. */
 public sealed interface MultiResult
     permits Check.Response,
         Create.Response,
@@ -19,10 +19,10 @@ public sealed interface MultiResult
         GetChildren.Response,
         GetData.Response,
         SetData.Response {
-  /** Writes this outcome, without the header that stands before it. */
+  /** Writes this result without its multi header. */
   void write(JuteWriter writer);
 
-  /** Returns what the header before this outcome says. */
+  /** Returns the opcode to put in this result's multi header. */
   private OpCode type() {
     if (this instanceof Create.Response) {
       return OpCode.CREATE;
@@ -42,7 +42,7 @@ public sealed interface MultiResult
     return OpCode.ERROR;
   }
 
-  /** Reads the outcomes up to the closing header. */
+  /** Reads all results, up to and including the terminating header. */
   static List<MultiResult> readAll(JuteReader reader) {
     List<MultiResult> results = new ArrayList<>();
     for (MultiHeader header = MultiHeader.read(reader);
@@ -53,7 +53,7 @@ public sealed interface MultiResult
     return Collections.unmodifiableList(results);
   }
 
-  /** Writes the outcomes and the closing header. */
+  /** Writes the results, followed by the terminating header. */
   static void writeAll(List<MultiResult> results, JuteWriter writer) {
     for (MultiResult result : results) {
       int err = result instanceof ErrorResult error ? error.err() : 0;

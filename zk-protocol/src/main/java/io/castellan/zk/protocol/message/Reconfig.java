@@ -5,24 +5,23 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
-/** reconfig (16): changes the membership of the ensemble. */
+/** The reconfig operation (opcode 16), which changes the membership of the ensemble. */
 public final class Reconfig {
   private Reconfig() {}
 
   /**
-   * What to change.
+   * The reconfig request.
    *
-   * @param joiningServers server lines to add, comma separated, or null
-   * @param leavingServers server ids to remove, comma separated, or null
-   * @param newMembers a whole new membership in place of the two, or null
-   * @param curConfigId the version that the configuration must have, or -1 for any
+   * @param joiningServers comma-separated server specifications to add, or null
+   * @param leavingServers comma-separated server ids to remove, or null
+   * @param newMembers the complete new membership for a non-incremental reconfig, or null
+   * @param curConfigId the expected config version, or -1 to match any
    */
   public record Request(
       @Nullable String joiningServers,
       @Nullable String leavingServers,
       @Nullable String newMembers,
       long curConfigId) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readNullableString("joiningServers"),
@@ -31,7 +30,6 @@ public final class Reconfig {
           reader.readLong("curConfigId"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeString(joiningServers);
       writer.writeString(leavingServers);
@@ -41,18 +39,16 @@ public final class Reconfig {
   }
 
   /**
-   * What it has become.
+   * The reconfig response.
    *
    * @param data the text of the new configuration
-   * @param stat the properties of the configuration's node
+   * @param stat the stat of the config znode
    */
   public record Response(byte @Nullable [] data, Stat stat) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(reader.readBuffer("data"), Stat.read(reader));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       writer.writeBuffer(data);
       stat.write(writer);

@@ -4,26 +4,24 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * What stands before every reply but the first of a connection, and before every event.
+ * The header of every watch event, and of every response except the connect response.
  *
- * @param xid that of the request, or {@link #NOTIFICATION_XID}
- * @param zxid the last transaction that the answering server has applied
- * @param err the code of a {@link io.castellan.zk.protocol.KeeperError}; the body is left out
- *     unless it is 0
+ * @param xid the xid of the request, or {@link #NOTIFICATION_XID}
+ * @param zxid the last zxid that the responding server has applied
+ * @param err the code of a {@link io.castellan.zk.protocol.KeeperError}; the response has a body
+ *     only if it is 0
  */
 public record ReplyHeader(int xid, long zxid, int err) {
   /** The xid of watch events. */
   public static final int NOTIFICATION_XID = -1;
 
-  /** How many bytes a header takes. */
+  /** The serialized size of a reply header. */
   public static final int BYTES = 16;
 
-  /** Reads a header. */
   public static ReplyHeader read(JuteReader reader) {
     return new ReplyHeader(reader.readInt("xid"), reader.readLong("zxid"), reader.readInt("err"));
   }
 
-  /** Writes this header. */
   public void write(JuteWriter writer) {
     writer.writeInt(xid);
     writer.writeLong(zxid);

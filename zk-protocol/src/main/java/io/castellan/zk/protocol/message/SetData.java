@@ -5,19 +5,16 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
-/** setData (5): replaces a node's data. */
+/** The setData operation (opcode 5), which replaces a znode's data. */
 public final class SetData {
   private SetData() {}
 
   /**
-   * What to write.
+   * The setData request.
    *
-   * @param path the node's path
-   * @param data the new data, which may be null
-   * @param version the version that the node must have, or -1 for any
+   * @param version the expected version, or -1 to match any
    */
   public record Request(String path, byte @Nullable [] data, int version) implements MultiOp {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readStringOrMarker("path"), reader.readBuffer("data"), reader.readInt("version"));
@@ -32,12 +29,11 @@ public final class SetData {
   }
 
   /**
-   * What has become of the node.
+   * The setData response.
    *
-   * @param stat the node's properties after the change
+   * @param stat the znode's stat after the change
    */
   public record Response(Stat stat) implements MultiResult {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(Stat.read(reader));
     }

@@ -4,24 +4,26 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** setWatches (101): after a reconnect, leaves watches again and asks for the events missed. */
+/**
+ * The setWatches operation (opcode 101), which restores a client's watches after a reconnect and
+ * triggers those whose events it missed.
+ */
 public final class SetWatches {
   private SetWatches() {}
 
   /**
-   * The watches to leave.
+   * The setWatches request.
    *
    * @param relativeZxid the last zxid that the client has seen
-   * @param dataWatches paths that were read
-   * @param existWatches paths that were missing
-   * @param childWatches paths whose children were listed
+   * @param dataWatches the paths with a data watch
+   * @param existWatches the watched paths that did not exist
+   * @param childWatches the paths with a child watch
    */
   public record Request(
       long relativeZxid,
       List<String> dataWatches,
       List<String> existWatches,
       List<String> childWatches) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readLong("relativeZxid"),
@@ -30,7 +32,6 @@ public final class SetWatches {
           reader.readStrings("childWatches"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeLong(relativeZxid);
       writer.writeStrings(dataWatches);

@@ -4,19 +4,19 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** setWatches2 (105): as setWatches, with the persistent watches too. */
+/** The setWatches2 operation (opcode 105), which extends setWatches with persistent watches. */
 public final class SetWatches2 {
   private SetWatches2() {}
 
   /**
-   * The watches to leave.
+   * The setWatches2 request.
    *
    * @param relativeZxid the last zxid that the client has seen
-   * @param dataWatches paths that were read
-   * @param existWatches paths that were missing
-   * @param childWatches paths whose children were listed
-   * @param persistentWatches paths with a persistent watch
-   * @param persistentRecursiveWatches paths with a persistent recursive watch
+   * @param dataWatches the paths with a data watch
+   * @param existWatches the watched paths that did not exist
+   * @param childWatches the paths with a child watch
+   * @param persistentWatches the paths with a persistent watch
+   * @param persistentRecursiveWatches the paths with a persistent recursive watch
    */
   public record Request(
       long relativeZxid,
@@ -25,7 +25,6 @@ public final class SetWatches2 {
       List<String> childWatches,
       List<String> persistentWatches,
       List<String> persistentRecursiveWatches) {
-    /** Reads a request. */
     public static Request read(JuteReader reader) {
       return new Request(
           reader.readLong("relativeZxid"),
@@ -36,7 +35,6 @@ public final class SetWatches2 {
           reader.readStrings("persistentRecursiveWatches"));
     }
 
-    /** Writes this request. */
     public void write(JuteWriter writer) {
       writer.writeLong(relativeZxid);
       writer.writeStrings(dataWatches);

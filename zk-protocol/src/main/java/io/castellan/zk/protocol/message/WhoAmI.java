@@ -5,23 +5,24 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
-/** whoAmI (107): lists the identities of the connection. It has no request body. */
+/**
+ * The whoAmI operation (opcode 107), which lists the connection's authenticated identities. The
+ * request has no body.
+ */
 public final class WhoAmI {
   private WhoAmI() {}
 
   /**
-   * The identities.
+   * The whoAmI response.
    *
-   * @param identities in the order in which they were added
+   * @param identities the identities, in the order in which they were added
    */
   public record Response(List<ClientIdentity> identities) {
-    /** Reads a response. */
     public static Response read(JuteReader reader) {
       return new Response(
           reader.readList("clientInfo", ClientIdentity.MIN_BYTES, ClientIdentity::read));
     }
 
-    /** Writes this response. */
     public void write(JuteWriter writer) {
       writer.writeList(identities, ClientIdentity::write);
     }

@@ -1,17 +1,16 @@
 /**
- * What clients and servers say to each other: one file for an operation, holding its request and
- * its response.
+ * ZooKeeper's client protocol, with one class per operation that holds its request and response.
  *
- * <p>A response that has no bytes on the wire has no record, except for those that stand for a
- * success inside a multi.
+ * <p>An empty response has no record, unless one is needed to represent a successful operation in a
+ * multi.
  *
- * <p>Records hold what was on the wire and judge nothing but the form: a path may be malformed,
- * flags may be unknown; the handlers answer that with the error codes of the protocol. A null
- * vector reads as an empty one. Where Apache ZooKeeper gives a null string a result other than a
- * decoding error, it reads as {@link io.castellan.zk.protocol.jute.NullString#MARKER}. Bytes that
- * follow a complete record are ignored, as stock does; newer peers may append fields.
+ * <p>The records validate only the encoding. Invalid paths and unknown flags are left to the
+ * request handlers, which return the protocol's error codes. A null vector is read as an empty
+ * list. Where Apache ZooKeeper handles a null string without a decoding error, it is read as {@link
+ * io.castellan.zk.protocol.jute.NullString#MARKER}. As in Apache ZooKeeper, bytes after a complete
+ * record are ignored, so that newer peers can append fields.
  *
- * <p>Arrays in records are shared, not copied: a message is written once and then only read.
+ * <p>Arrays in the records are shared and not copied, so they must not be modified.
  */
 @NullMarked
 package io.castellan.zk.protocol.message;

@@ -4,46 +4,47 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that a client may send instead of its first frame: four bytes, answered with text.
+ * The four-letter-word commands, which a client sends instead of a connect request and which get a
+ * text response.
  */
 public enum FourLetterWord {
-  /** The configuration. */
+  /** Prints the server configuration. */
   CONF("conf"),
-  /** The connections. */
+  /** Lists the client connections. */
   CONS("cons"),
-  /** Resets the statistics of the connections. */
+  /** Resets the connection statistics. */
   CRST("crst"),
-  /** The sizes of the data directories. */
+  /** Prints the sizes of the snapshot and transaction log directories. */
   DIRS("dirs"),
-  /** Sessions and their ephemeral nodes. */
+  /** Lists the sessions and their ephemeral znodes. */
   DUMP("dump"),
-  /** The environment of the process. */
+  /** Prints the server's environment. */
   ENVI("envi"),
-  /** The trace mask. */
+  /** Prints the trace mask. */
   GTMK("gtmk"),
-  /** The history of digests. */
+  /** Prints the recent history of the data tree digest. */
   HASH("hash"),
-  /** Whether the server is read-only. */
+  /** Reports whether the server is read-only. */
   ISRO("isro"),
-  /** Statistics for monitoring. */
+  /** Prints metrics for monitoring. */
   MNTR("mntr"),
-  /** Whether the process is up. */
+  /** Reports whether the server process is running. */
   RUOK("ruok"),
-  /** Resets the statistics of the server. */
+  /** Resets the server statistics. */
   SRST("srst"),
-  /** A summary of the server. */
+  /** Prints a summary of the server's state. */
   SRVR("srvr"),
-  /** A summary of the server, and its clients. */
+  /** Prints a summary of the server's state and lists its clients. */
   STAT("stat"),
-  /** Sets the trace mask, which follows in eight bytes. */
+  /** Sets the trace mask to the eight bytes that follow the command. */
   STMK("stmk"),
-  /** The watches by session. */
+  /** Lists the watches by session. */
   WCHC("wchc"),
-  /** The watches by path. */
+  /** Lists the watches by path. */
   WCHP("wchp"),
-  /** A summary of the watches. */
+  /** Prints a summary of the watches. */
   WCHS("wchs"),
-  /** What telnet sends when its user presses the interrupt key; closes the connection. */
+  /** The bytes that telnet sends for Ctrl-C. They close the connection. */
   TELNET_INTERRUPT("\u00ff\u00f4\u00ff\u00fd");
 
   private static final FourLetterWord[] WORDS = values();
@@ -61,17 +62,17 @@ public enum FourLetterWord {
             | (bytes[3] & 0xff);
   }
 
-  /** Returns the word in lower case, as it is sent. */
+  /** Returns the command as it is sent, in lower case. */
   public String word() {
     return word;
   }
 
-  /** Returns the four bytes as a number. */
+  /** Returns the command's four bytes as a big-endian int. */
   public int code() {
     return code;
   }
 
-  /** Returns the command that these four bytes stand for, or null when there is none. */
+  /** Returns the command whose four bytes equal the given int, or null if there is none. */
   public static @Nullable FourLetterWord fromCode(int code) {
     for (FourLetterWord word : WORDS) {
       if (word.code == code) {

@@ -1,8 +1,8 @@
 package io.castellan.zk.protocol.net;
 
 /**
- * The command {@code stmk}, the only four-letter word with an argument.
+ * The {@code stmk} command, the only four-letter word that has an argument.
  *
- * @param mask the eight bytes that follow it
+ * @param mask the trace mask, from the eight bytes after the command
  */
 public record SetTraceMask(long mask) {}

@@ -8,16 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of a client connection into frames. Owned by the connection's event loop.
+ * Splits the bytes of a ZooKeeper client connection into frames. Owned by the connection's event
+ * loop.
  *
- * <p>Passes on {@link ByteBuf}s, each one frame without its length, a retained slice that the next
- * handler releases. On a server, the first four bytes may be a command instead of a length: then it
- * passes on a {@link FourLetterWord}, or {@link SetTraceMask} for the one with an argument, and
- * ignores all that follows, for nothing but the connection's end comes after the answer.
+ * <p>Each frame is passed on without its length prefix, as a retained {@link ByteBuf} slice that
+ * the next handler must release. On a server, the first four bytes may be a command instead of a
+ * length. The decoder then passes on a {@link FourLetterWord} or {@link SetTraceMask} and ignores
+ * all later input, because the connection is closed after the response.
  *
- * <p>A length out of bounds is a {@link CorruptedFrameException} that names the peer; after it, all
- * input is dropped. Nothing is allocated by what a length says: the bytes are gathered as they
- * come, up to the limit.
+ * <p>An invalid length throws a {@link CorruptedFrameException} that names the peer, and all later
+ * input is discarded. Memory grows with the bytes received, up to the limit, and never with the
+ * declared length.
  */
 public final class ZkFrameDecoder extends ByteToMessageDecoder {
   private static final int NO_LENGTH = -1;
@@ -39,18 +40,19 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
   }
 
   /**
-   * A decoder for a server's side of a connection, where a four-letter word may come first.
+   * Returns a decoder for the server side of a connection, which accepts a four-letter word in
+   * place of the first frame.
    *
-   * @param maxFrameBytes the longest frame to accept, {@code jute.maxbuffer}
+   * @param maxFrameBytes the maximum frame size ({@code jute.maxbuffer})
    */
   public static ZkFrameDecoder forServer(int maxFrameBytes) {
     return new ZkFrameDecoder(maxFrameBytes, State.FIRST_FRAME);
   }
 
   /**
-   * A decoder for a client's side of a connection.
+   * Returns a decoder for the client side of a connection.
    *
-   * @param maxFrameBytes the longest frame to accept, {@code jute.maxbuffer}
+   * @param maxFrameBytes the maximum frame size ({@code jute.maxbuffer})
    */
   public static ZkFrameDecoder forClient(int maxFrameBytes) {
     return new ZkFrameDecoder(maxFrameBytes, State.FRAMES);

@@ -7,15 +7,14 @@ import io.netty.handler.codec.MessageToMessageEncoder;
 import java.util.List;
 
 /**
- * Puts the length in front of each frame, in a small buffer of its own, so that the frame is not
- * copied. Has no state; one serves all connections.
+ * Prepends the length to each frame, in a separate small buffer so that the frame is not copied.
+ * Stateless and sharable.
  *
- * <p>Whoever builds a frame from scratch saves the second buffer by leaving room for the length
- * with {@link io.castellan.zk.protocol.jute.JuteWriter#beginLength} and does without this handler.
+ * <p>Code that serializes a frame itself can avoid this handler and the extra buffer by reserving
+ * the length with {@link io.castellan.zk.protocol.jute.JuteWriter#beginLength}.
  */
 @Sharable
 public final class ZkFrameEncoder extends MessageToMessageEncoder<ByteBuf> {
-  /** Makes an encoder. */
   public ZkFrameEncoder() {
     super(ByteBuf.class);
   }

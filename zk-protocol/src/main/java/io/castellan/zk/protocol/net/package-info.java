@@ -1,9 +1,9 @@
 /**
- * The framing of the client port for Netty: bytes to frames and four-letter words, and frames to
- * bytes.
+ * Netty framing for ZooKeeper's client port: decodes bytes into frames and four-letter words, and
+ * encodes frames.
  *
- * <p>A decoder belongs to one connection and its event loop. Frames are slices of the bytes
- * received, with a reference that passes to the next handler.
+ * <p>Each decoder is owned by one connection's event loop. Frames are retained slices of the
+ * received bytes, which the next handler must release.
  */
 @NullMarked
 package io.castellan.zk.protocol.net;

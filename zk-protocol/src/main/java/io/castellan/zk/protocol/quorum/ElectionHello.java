@@ -8,25 +8,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first bytes that a server sends on a connection to another's election port.
+ * The first message on a connection to another server's election port; Apache ZooKeeper's {@code
+ * QuorumCnxManager.InitialMessage}.
  *
- * @param version how it is written; null from 3.4, which sends its id alone
- * @param serverId the initiator's id
- * @param addresses where the initiator's election port is, each {@code host:port}; empty from 3.4,
- *     one in {@link Version#V1}
+ * @param version the protocol version, or null from a 3.4 server, which sends only its id
+ * @param serverId the initiator's server id
+ * @param addresses the initiator's election addresses as {@code host:port}; empty from a 3.4
+ *     server, and exactly one in {@link Version#V1}
  */
 public record ElectionHello(@Nullable Version version, long serverId, List<String> addresses) {
-  /** The most bytes that the addresses may take. */
+  /** The maximum total length of the addresses. */
   public static final int MAX_ADDRESS_BYTES = 2048;
 
   private static final String SEPARATOR = "|";
   private static final int FIXED_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-  /** The forms that carry addresses. */
+  /** The protocol versions of the initial message that include addresses. */
   public enum Version {
-    /** One address; every release since 3.4.6 understands it (ZOOKEEPER-107). */
+    /** Carries one address. Supported since ZooKeeper 3.4.6 (ZOOKEEPER-107). */
     V1(-65536),
-    /** Any number of addresses; since 3.6 (ZOOKEEPER-3188). */
+    /** Carries any number of addresses. Supported since ZooKeeper 3.6 (ZOOKEEPER-3188). */
     V2(-65535);
 
     private final long code;
@@ -46,10 +47,11 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
   }
 
   /**
-   * Returns how many bytes must have arrived before {@link #read} can read the hello that begins in
-   * {@code buf}: more than there are while it is incomplete. Moves no index.
+   * Returns the number of bytes that {@link #read} needs for the message at the buffer's reader
+   * index. The result exceeds the readable bytes while the message is incomplete. Does not change
+   * the buffer's indexes.
    *
-   * @throws JuteException if this cannot become a hello
+   * @throws JuteException if the version or address length is invalid
    */
   public static int neededBytes(ByteBuf buf) {
     if (buf.readableBytes() < Long.BYTES) {
@@ -66,7 +68,6 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
     return FIXED_BYTES + checked(buf.getInt(buf.readerIndex() + FIXED_BYTES - Integer.BYTES));
   }
 
-  /** Reads a hello. */
   public static ElectionHello read(JuteReader reader) {
     long first = reader.readLong("sid or version");
     if (first >= 0) {
@@ -80,7 +81,6 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
         version, serverId, version == Version.V1 ? List.of(text) : List.of(text.split("\\|", -1)));
   }
 
-  /** Writes this hello. */
   public void write(JuteWriter writer) {
     if (version != null) {
       writer.writeLong(version.code);

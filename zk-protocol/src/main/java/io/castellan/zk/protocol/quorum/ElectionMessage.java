@@ -6,19 +6,20 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's vote, as it travels between election ports behind a length.
+ * A leader election notification, which carries a server's vote. It is sent between election ports
+ * with a length prefix.
  *
- * <p>The length tells the sender's age. 28 bytes: before 3.4, without an epoch. 40: 3.4, whose
- * version counts as 0. 44 and more: 3.5 and later, with the text of the sender's configuration.
- * This class writes the last form, which all of them understand.
+ * <p>The length identifies the sender's release: 28 bytes before 3.4, with no peer epoch; 40 bytes
+ * in 3.4, treated as version 0; and 44 or more since 3.5, which adds the sender's configuration.
+ * This class writes the last format, which all releases can read.
  *
- * @param state what the sender is doing
- * @param leader the server that it votes for
- * @param zxid that server's last zxid
- * @param round the election round that the sender is in
- * @param peerEpoch the epoch of the server that it votes for
+ * @param state the sender's state
+ * @param leader the id of the proposed leader
+ * @param zxid the proposed leader's last zxid
+ * @param round the sender's election round (Apache ZooKeeper's election epoch)
+ * @param peerEpoch the proposed leader's epoch
  * @param version {@link #VERSION}, or 0 from an older sender
- * @param config the text of the sender's configuration, or null from an older sender
+ * @param config the sender's quorum configuration as text, or null from an older sender
  */
 public record ElectionMessage(
     PeerState state,
@@ -28,19 +29,19 @@ public record ElectionMessage(
     long peerEpoch,
     int version,
     @Nullable String config) {
-  /** The version of the form that carries a configuration. */
+  /** The notification version that includes the quorum configuration. */
   public static final int VERSION = 2;
 
-  /** The longest message that a peer may announce. */
+  /** The maximum length that a peer may declare for a notification. */
   public static final int MAX_BYTES = 512 * 1024;
 
-  /** The shortest message there is. */
+  /** The size of the shortest notification format. */
   public static final int MIN_BYTES = 28;
 
   private static final int BYTES_OF_3_4 = 40;
   private static final int EPOCH_SHIFT = 32;
 
-  /** Reads a message, which extends to the end of what the reader has. */
+  /** Reads a notification, which must extend to the end of the reader's data. */
   public static ElectionMessage read(JuteReader reader) {
     int bytes = reader.remaining();
     int stateCode = reader.readInt("state");
@@ -60,7 +61,7 @@ public record ElectionMessage(
     return new ElectionMessage(state, leader, zxid, round, peerEpoch, version, config);
   }
 
-  /** Writes this message in the form of 3.5 and later. */
+  /** Writes this notification in the format of ZooKeeper 3.5 and later. */
   public void write(JuteWriter writer) {
     writer.writeInt(state.code());
     writer.writeLong(leader);

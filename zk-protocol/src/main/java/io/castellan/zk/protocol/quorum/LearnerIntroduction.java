@@ -5,22 +5,24 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a learner introduces itself: the payload of {@link PacketType#FOLLOWER_INFO} and {@link
- * PacketType#OBSERVER_INFO}.
+ * The payload of {@link PacketType#FOLLOWER_INFO} and {@link PacketType#OBSERVER_INFO}; Apache
+ * ZooKeeper's {@code LearnerInfo}.
  *
- * <p>Releases have lengthened it: up to the server id, up to the protocol version, and since 3.5 up
- * to the version of the configuration. What is missing is null, and is not written.
+ * <p>Successive releases appended fields: first the protocol version, and in 3.5 the config
+ * version. Absent fields are null and are not written.
  *
- * @param serverId the learner's id
- * @param protocolVersion {@link #ZAB_1_0} or later; null from a peer of before
- * @param configVersion the version of the configuration that the learner knows; null from 3.4
+ * @param serverId the learner's server id
+ * @param protocolVersion {@link #ZAB_1_0} or later, or null from an older peer
+ * @param configVersion the version of the learner's quorum configuration, or null from a 3.4 peer
  */
 public record LearnerIntroduction(
     long serverId, @Nullable Integer protocolVersion, @Nullable Long configVersion) {
-  /** The version of the protocol that has epochs agreed upon before the history is exchanged. */
+  /**
+   * The Zab protocol version in which the new epoch is agreed before the learner is synchronized.
+   */
   public static final int ZAB_1_0 = 0x10000;
 
-  /** Reads an introduction of any length. */
+  /** Reads the payload in any of its formats. */
   public static LearnerIntroduction read(JuteReader reader) {
     return new LearnerIntroduction(
         reader.readLong("serverid"),
@@ -28,7 +30,6 @@ public record LearnerIntroduction(
         reader.remaining() > 0 ? reader.readLong("configVersion") : null);
   }
 
-  /** Writes this introduction. */
   public void write(JuteWriter writer) {
     writer.writeLong(serverId);
     if (protocolVersion != null) {

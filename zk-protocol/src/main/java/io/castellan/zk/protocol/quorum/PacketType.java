@@ -2,45 +2,45 @@ package io.castellan.zk.protocol.quorum;
 
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of packets between a learner and its leader. */
+/** The types of the quorum packets exchanged between a learner and the leader. */
 public enum PacketType {
-  /** A learner forwards a client's request. */
+  /** A learner forwards a client request to the leader. */
   REQUEST(1),
   /** The leader proposes a transaction. */
   PROPOSAL(2),
-  /** A learner has what the leader sent on stable storage. */
+  /** A learner acknowledges that it has persisted what the leader sent. */
   ACK(3),
   /** The leader commits a proposal. */
   COMMIT(4),
-  /** Both sides are alive; the learner's names the sessions it has heard from. */
+  /** A heartbeat. The learner's ping lists its recently active sessions. */
   PING(5),
-  /** A learner asks whether a session is valid, and is told. */
+  /** A learner's request to revalidate a session, and the leader's response. */
   REVALIDATE(6),
-  /** The leader has passed the point that a sync request asked for. */
+  /** The leader completes a sync request after sending all earlier commits. */
   SYNC(7),
-  /** The leader tells an observer of a committed transaction. */
+  /** The leader sends a committed transaction to an observer. */
   INFORM(8),
-  /** The leader commits a change of the configuration. */
+  /** The leader commits a reconfiguration. */
   COMMIT_AND_ACTIVATE(9),
-  /** The end of the history that the leader hands to a learner. */
+  /** Marks the end of the history that the leader sends to a learner during synchronization. */
   NEW_LEADER(10),
-  /** A follower introduces itself. */
+  /** A follower's first packet, with its server id and accepted epoch. */
   FOLLOWER_INFO(11),
-  /** The leader serves from now on. */
+  /** The leader signals that synchronization is complete and the learner may serve clients. */
   UP_TO_DATE(12),
-  /** Transactions that the learner misses follow. */
+  /** Starts a DIFF sync: the transactions that the learner is missing follow. */
   DIFF(13),
-  /** The learner must cut its log. */
+  /** Starts a TRUNC sync: the learner must truncate its log. */
   TRUNC(14),
-  /** A whole tree follows. */
+  /** Starts a SNAP sync: a full snapshot follows. */
   SNAP(15),
-  /** An observer introduces itself. */
+  /** An observer's first packet, with its server id and accepted epoch. */
   OBSERVER_INFO(16),
-  /** The leader names the new epoch. */
+  /** The leader proposes the new epoch. */
   LEADER_INFO(17),
-  /** A learner accepts the new epoch. */
+  /** A learner acknowledges the new epoch. */
   ACK_EPOCH(18),
-  /** The leader tells an observer of a committed change of the configuration. */
+  /** The leader sends a committed reconfiguration to an observer. */
   INFORM_AND_ACTIVATE(19);
 
   private static final PacketType[] IN_ORDER = values();
@@ -51,12 +51,12 @@ public enum PacketType {
     this.code = code;
   }
 
-  /** Returns the number that stands for this type on the wire. */
+  /** Returns the wire code of this packet type. */
   public int code() {
     return code;
   }
 
-  /** Returns the type with this number, or null when there is none. */
+  /** Returns the packet type with the given wire code, or null if the code is unknown. */
   public static @Nullable PacketType fromCode(int code) {
     return code >= 1 && code <= IN_ORDER.length ? IN_ORDER[code - 1] : null;
   }

@@ -2,15 +2,15 @@ package io.castellan.zk.protocol.quorum;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a server is doing, as its election messages say. */
+/** A server's state in the ensemble, as reported in its election notifications. */
 public enum PeerState {
-  /** It takes part in an election. */
+  /** The server is taking part in a leader election. */
   LOOKING(0),
-  /** It follows a leader and votes. */
+  /** The server is a follower, which votes. */
   FOLLOWING(1),
-  /** It leads. */
+  /** The server is the leader. */
   LEADING(2),
-  /** It follows a leader and does not vote. */
+  /** The server is an observer, which follows the leader but does not vote. */
   OBSERVING(3);
 
   private static final PeerState[] BY_CODE = values();
@@ -21,12 +21,12 @@ public enum PeerState {
     this.code = code;
   }
 
-  /** Returns the number that stands for this state on the wire. */
+  /** Returns the wire code of this state. */
   public int code() {
     return code;
   }
 
-  /** Returns the state with this number, or null when there is none. */
+  /** Returns the state with the given wire code, or null if the code is unknown. */
   public static @Nullable PeerState fromCode(int code) {
     return code >= 0 && code < BY_CODE.length ? BY_CODE[code] : null;
   }

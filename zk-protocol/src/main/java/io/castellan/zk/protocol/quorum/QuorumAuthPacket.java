@@ -7,38 +7,45 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By which servers of an ensemble prove to each other who they are, before anything else is said on
- * their quorum ports, and right after the hello on their election ports (ZOOKEEPER-1045).
+ * A packet of the SASL exchange that authenticates ensemble members to each other (ZOOKEEPER-1045).
+ * The exchange comes first on the quorum port, and directly after the initial message on the
+ * election port.
  *
- * @param status one of the constants
- * @param token of the SASL mechanism
+ * @param status {@link #IN_PROGRESS}, {@link #SUCCESS} or {@link #ERROR}
+ * @param token the SASL token
  */
 public record QuorumAuthPacket(int status, byte @Nullable [] token) {
-  /** What the packet begins with, and no other that a server sends. */
+  /**
+   * The magic number that distinguishes an authentication packet from all other server messages.
+   */
   public static final long MAGIC = -0xa0dbcafecafe1234L;
 
-  /** The exchange goes on. */
+  /** The status of a SASL exchange that needs more steps. */
   public static final int IN_PROGRESS = 0;
 
-  /** The other side has proved who it is. */
+  /** The status that reports successful authentication. */
   public static final int SUCCESS = 1;
 
-  /** It has not. */
+  /** The status that reports failed authentication. */
   public static final int ERROR = -1;
 
   private static final int FIXED_BYTES = Long.BYTES + 2 * Integer.BYTES;
   private static final int MAX_TOKEN_BYTES = 1 << 16;
 
-  /** Whether what begins in a buffer, of at least eight bytes, is such a packet. */
+  /**
+   * Returns whether the buffer starts with an authentication packet. At least eight bytes must be
+   * readable.
+   */
   public static boolean begins(ByteBuf buf) {
     return buf.getLong(buf.readerIndex()) == MAGIC;
   }
 
   /**
-   * Returns how many bytes must have arrived before {@link #read} can read the packet that begins
-   * in {@code buf}: more than there are while it is incomplete. Moves no index.
+   * Returns the number of bytes that {@link #read} needs for the packet at the buffer's reader
+   * index. The result exceeds the readable bytes while the packet is incomplete. Does not change
+   * the buffer's indexes.
    *
-   * @throws JuteException if the token is longer than any
+   * @throws JuteException if the token is too long
    */
   public static int neededBytes(ByteBuf buf) {
     if (buf.readableBytes() < FIXED_BYTES) {
@@ -51,7 +58,6 @@ public record QuorumAuthPacket(int status, byte @Nullable [] token) {
     return FIXED_BYTES + Math.max(0, length);
   }
 
-  /** Reads a packet. */
   public static QuorumAuthPacket read(JuteReader reader) {
     long magic = reader.readLong("magic");
     if (magic != MAGIC) {
@@ -60,7 +66,6 @@ public record QuorumAuthPacket(int status, byte @Nullable [] token) {
     return new QuorumAuthPacket(reader.readInt("status"), reader.readBuffer("token"));
   }
 
-  /** Writes this packet. */
   public void write(JuteWriter writer) {
     writer.writeLong(MAGIC);
     writer.writeInt(status);

@@ -7,24 +7,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A packet between a learner and its leader.
+ * A Zab packet exchanged between a learner and the leader.
  *
  * @param type the code of a {@link PacketType}, which may be unknown
- * @param zxid what the packet is about; its meaning depends on the type
- * @param data the payload, whose form depends on the type
- * @param authInfo the identities of the client whose request this is, else null
+ * @param zxid a zxid whose meaning depends on the type
+ * @param data the type-specific payload
+ * @param authInfo the client's identities for a forwarded request, otherwise null
  */
 public record QuorumPacket(
     int type, long zxid, byte @Nullable [] data, @Nullable List<Id> authInfo) {
-  /** What a packet without identities has beside its data. */
+  /** The serialized size of a packet without identities, excluding its payload. */
   public static final int FRAME_BYTES = Integer.BYTES + Long.BYTES + 2 * Integer.BYTES;
 
-  /** A packet without identities. */
+  /** Returns a packet with no client identities. */
   public static QuorumPacket of(PacketType type, long zxid, byte @Nullable [] data) {
     return new QuorumPacket(type.code(), zxid, data, null);
   }
 
-  /** Reads a packet. Where it ends in a stream, {@link QuorumPacketBoundary} tells. */
+  /**
+   * Reads a packet. Use {@link QuorumPacketBoundary} first to check that a stream contains all of
+   * it.
+   */
   public static QuorumPacket read(JuteReader reader) {
     return new QuorumPacket(
         reader.readInt("type"),
@@ -33,7 +36,6 @@ public record QuorumPacket(
         reader.readNullableList("authinfo", Id.MIN_BYTES, Id::read));
   }
 
-  /** Writes this packet. */
   public void write(JuteWriter writer) {
     writer.writeInt(type);
     writer.writeLong(zxid);

@@ -4,12 +4,11 @@ import io.castellan.zk.protocol.jute.JuteException;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Finds the end of a {@link QuorumPacket} in a stream. Packets follow one another without a length
- * in front, so the only way is to step over the fields; nothing is read or allocated before the
- * whole packet is there.
+ * Finds the end of a {@link QuorumPacket} in a stream. Packets have no length prefix, so this class
+ * scans the length fields. No payload is read or allocated until the whole packet has arrived.
  */
 public final class QuorumPacketBoundary {
-  /** What {@link #find} returns while the packet is not complete. */
+  /** The result of {@link #find} for an incomplete packet. */
   public static final int INCOMPLETE = -1;
 
   private static final int NULL_LENGTH = -1;
@@ -26,12 +25,12 @@ public final class QuorumPacketBoundary {
   }
 
   /**
-   * Returns the size in bytes of the packet that begins at the reader index, or {@link
-   * #INCOMPLETE}. Moves no index.
+   * Returns the size in bytes of the packet at the reader index, or {@link #INCOMPLETE}. Does not
+   * change the buffer's indexes.
    *
-   * @param maxBytes the size up to which a packet is accepted; one that announces more is refused
-   *     before it has arrived
-   * @throws JuteException if a length is out of bounds
+   * @param maxBytes the maximum packet size; a packet that declares more is rejected before it has
+   *     fully arrived
+   * @throws JuteException if a length is invalid
    */
   public static int find(ByteBuf buf, int maxBytes) {
     QuorumPacketBoundary boundary = new QuorumPacketBoundary(buf, maxBytes);
@@ -65,7 +64,7 @@ public final class QuorumPacketBoundary {
     return true;
   }
 
-  /** Steps over a length and returns it, 0 for that of a null. */
+  /** Consumes a length field and returns its value, or 0 for a null field. */
   private int nextLength(String what) {
     int length = buf.getInt(position);
     position += Integer.BYTES;

@@ -1,11 +1,10 @@
 /**
- * What servers of an ensemble say to one another: packets between learner and leader, and the
- * messages of an election.
+ * ZooKeeper's server-to-server protocols: quorum packets between a learner and the leader, and
+ * leader election messages.
  *
- * <p>What looks wrong and is right: packets between learner and leader follow one another without a
- * length in front, so their end is found by walking over their fields; and an introduction or an
- * election message is understood by its length, because older releases send shorter ones and no
- * version.
+ * <p>Quorum packets have no length prefix, so the end of a packet is found by scanning its fields.
+ * The format of a LearnerInfo payload or an election notification is inferred from its length,
+ * because older releases send shorter messages without a version field.
  */
 @NullMarked
 package io.castellan.zk.protocol.quorum;

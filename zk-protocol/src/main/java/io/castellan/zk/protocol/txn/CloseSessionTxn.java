@@ -6,16 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session has been closed.
+ * The transaction that closes a session.
  *
- * @param pathsToDelete the ephemeral nodes that go with it; null when the record is missing, as
- *     before 3.6 (ZOOKEEPER-3145), and the nodes that the session owns at that moment go
+ * @param pathsToDelete the session's ephemeral znodes, or null if the transaction has no body, as
+ *     before 3.6 (ZOOKEEPER-3145). If null, the znodes that the session owns when the transaction
+ *     is applied are deleted
  */
 public record CloseSessionTxn(@Nullable List<String> pathsToDelete) implements Txn {
   /**
-   * Reads the record, if there is one. A digest may follow an absent record, and a log may add
-   * three bytes behind everything: its first number would then be the count of two paths, for which
-   * those 12 or 15 bytes have no room, since no path is shorter than two characters.
+   * Reads the body if it is present. A missing body may be followed directly by a digest, plus up
+   * to three trailing bytes in a log. The digest version would then look like a count of two paths.
+   * The cases can be told apart because two paths, each at least two characters long, do not fit in
+   * those 12 to 15 bytes.
    */
   static CloseSessionTxn read(JuteReader reader) {
     int remaining = reader.remaining();

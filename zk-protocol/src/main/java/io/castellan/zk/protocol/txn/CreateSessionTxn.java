@@ -4,12 +4,11 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * A session has been opened.
+ * The transaction that creates a session.
  *
- * @param timeoutMs its timeout
+ * @param timeoutMs the session timeout
  */
 public record CreateSessionTxn(int timeoutMs) implements Txn {
-  /** Reads the record. */
   public static CreateSessionTxn read(JuteReader reader) {
     return new CreateSessionTxn(reader.readInt("timeOut"));
   }

@@ -7,18 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node with a time to live has been made.
+ * The transaction that creates a TTL znode.
  *
- * @param path the node's path, number included
- * @param data the node's data, which may be null
- * @param acl its access control list, identities filled in
- * @param parentCversion the parent's stored cversion after this, or -1 for one more than before
- * @param ttlMs the time to live
+ * @param path the final path, including any sequence number
+ * @param acl the ACL, with {@code auth} entries resolved to identities
+ * @param parentCversion the parent's stored cversion after the create, or -1 to increment it
  */
 public record CreateTtlTxn(
     String path, byte @Nullable [] data, List<Acl> acl, int parentCversion, long ttlMs)
     implements Txn {
-  /** Reads the record. */
   public static CreateTtlTxn read(JuteReader reader) {
     return new CreateTtlTxn(
         reader.readString("path"),

@@ -7,21 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent or ephemeral node has been made; the record of create and of create2.
+ * The transaction that creates a persistent or ephemeral znode, for both create and create2.
  *
- * @param path the node's path, number included
- * @param data the node's data, which may be null
- * @param acl its access control list, identities filled in
- * @param ephemeral whether the session of the transaction owns it
- * @param parentCversion the parent's stored cversion after this, or {@link #ONE_MORE}
+ * @param path the final path, including any sequence number
+ * @param acl the ACL, with {@code auth} entries resolved to identities
+ * @param ephemeral whether the znode is owned by the transaction's session
+ * @param parentCversion the parent's stored cversion after the create, or {@link #ONE_MORE}
  */
 public record CreateTxn(
     String path, byte @Nullable [] data, List<Acl> acl, boolean ephemeral, int parentCversion)
     implements Txn {
-  /** Stands for a parent's cversion that is one more than before. */
+  /** The {@code parentCversion} value that means "increment the parent's current cversion". */
   public static final int ONE_MORE = -1;
 
-  /** Reads the record; one of ZooKeeper before 3.4 ends before the parent's cversion. */
+  /** Reads the transaction body. Before ZooKeeper 3.4 it has no parent cversion. */
   public static CreateTxn read(JuteReader reader) {
     return new CreateTxn(
         reader.readString("path"),

@@ -3,13 +3,8 @@ package io.castellan.zk.protocol.txn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
-/**
- * A node has been deleted; also the record of deleteContainer.
- *
- * @param path the node's path
- */
+/** The transaction that deletes a znode, for both delete and deleteContainer. */
 public record DeleteTxn(String path) implements Txn {
-  /** Reads the record. */
   public static DeleteTxn read(JuteReader reader) {
     return new DeleteTxn(reader.readString("path"));
   }

@@ -5,17 +5,17 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * A request has failed when it was planned: it has its zxid and changes nothing.
+ * The transaction for a write that failed validation on the leader. It consumes a zxid but changes
+ * nothing.
  *
  * @param err the code of a {@link KeeperError}
  */
 public record ErrorTxn(int err) implements Txn {
-  /** The transaction of a request that has failed so. */
+  /** Returns the transaction for a request that failed with the given error. */
   public static ErrorTxn of(KeeperError error) {
     return new ErrorTxn(error.code());
   }
 
-  /** Reads the record. */
   public static ErrorTxn read(JuteReader reader) {
     return new ErrorTxn(reader.readInt("err"));
   }

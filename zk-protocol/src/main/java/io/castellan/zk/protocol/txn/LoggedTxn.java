@@ -5,20 +5,18 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction as it stands in the log and travels in a proposal: header, record, and what the
- * tree must look like afterwards.
+ * A complete transaction, as stored in the log and sent in a proposal: its header, its body and the
+ * expected data tree digest.
  *
- * @param header who, when, and what kind
- * @param txn the change
- * @param digest null when its writer left it out, which is always allowed
+ * @param digest the digest after the transaction, or null if the writer omitted it, which is always
+ *     allowed
  */
 public record LoggedTxn(TxnHeader header, Txn txn, @Nullable TxnDigest digest) {
-  /** Returns the transaction's zxid. */
   public long zxid() {
     return header.zxid();
   }
 
-  /** Reads a transaction. Bytes after the record that are too few for a digest are ignored. */
+  /** Reads a transaction. Trailing bytes that are too few to be a digest are ignored. */
   public static LoggedTxn read(JuteReader reader) {
     TxnHeader header = TxnHeader.read(reader);
     Txn txn = Txn.read(header.type(), reader);
@@ -26,7 +24,6 @@ public record LoggedTxn(TxnHeader header, Txn txn, @Nullable TxnDigest digest) {
     return new LoggedTxn(header, txn, digest);
   }
 
-  /** Writes this transaction. */
   public void write(JuteWriter writer) {
     header.write(writer);
     txn.write(writer);

@@ -7,26 +7,25 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
 /**
- * Several changes under one zxid. One {@link ErrorTxn} among them means that the multi has failed
- * and none of them happens.
+ * The transaction that applies several operations under one zxid. If any part is an {@link
+ * ErrorTxn}, the multi failed and no part is applied.
  *
- * @param parts in the order in which they happen
+ * @param parts the sub-transactions, in execution order
  */
 public record MultiTxn(List<Part> parts) implements Txn {
   /**
-   * One change.
+   * One sub-transaction of a multi.
    *
-   * @param type the code of its operation
-   * @param txn its record
+   * @param type its opcode
    */
   public record Part(int type, Txn txn) {
     private static final int MIN_BYTES = 8;
 
     private static Part read(JuteReader reader) {
       int type = reader.readInt("multi txn type");
-      // A multi inside a multi does not exist; refusing it keeps the depth of the reading at two.
+      // Nested multis are invalid. Rejecting them also bounds the recursion depth.
       if (type == OpCode.MULTI.code()) {
-        throw JuteException.of("multi txn type", type, "anything but a multi");
+        throw JuteException.of("multi txn type", type, "any type except multi");
       }
       return new Part(type, Txn.read(type, reader.readNested("multi txn data")));
     }
@@ -39,7 +38,6 @@ public record MultiTxn(List<Part> parts) implements Txn {
     }
   }
 
-  /** Reads the record. */
   static MultiTxn read(JuteReader reader) {
     return new MultiTxn(reader.readList("multi txns", Part.MIN_BYTES, Part::read));
   }

@@ -6,14 +6,12 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import java.util.List;
 
 /**
- * A node's access control list has been replaced.
+ * The transaction that replaces a znode's ACL.
  *
- * @param path the node's path
- * @param acl the new list, identities filled in
- * @param version the new aversion
+ * @param acl the new ACL, with {@code auth} entries resolved to identities
+ * @param version the new ACL version (aversion)
  */
 public record SetAclTxn(String path, List<Acl> acl, int version) implements Txn {
-  /** Reads the record. */
   public static SetAclTxn read(JuteReader reader) {
     return new SetAclTxn(
         reader.readString("path"), Acl.readStoredList(reader), reader.readInt("version"));

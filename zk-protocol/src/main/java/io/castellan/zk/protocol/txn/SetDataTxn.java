@@ -5,14 +5,11 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's data has been replaced; also the record of reconfig.
+ * The transaction that replaces a znode's data, for both setData and reconfig.
  *
- * @param path the node's path
- * @param data the new data, which may be null
- * @param version the new version, not the one that was asked for
+ * @param version the znode's new version, not the version that the request expected
  */
 public record SetDataTxn(String path, byte @Nullable [] data, int version) implements Txn {
-  /** Reads the record. */
   public static SetDataTxn read(JuteReader reader) {
     return new SetDataTxn(
         reader.readString("path"), reader.readBuffer("data"), reader.readInt("version"));

@@ -7,8 +7,8 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of a transaction: a change that has been decided, in values that no longer depend on
- * anything.
+ * The body of a transaction: a validated change, expressed in final values that do not depend on
+ * the current state.
  */
 public sealed interface Txn
     permits CheckVersionTxn,
@@ -22,15 +22,14 @@ public sealed interface Txn
         MultiTxn,
         SetAclTxn,
         SetDataTxn {
-  /** Writes the record. */
+  /** Writes the transaction body, without its header. */
   void write(JuteWriter writer);
 
   /**
-   * Reads the record of a transaction.
+   * Reads a transaction body.
    *
-   * @param type the code of its operation
-   * @throws JuteException if the type is not that of a transaction, or the bytes are not such a
-   *     record
+   * @param type the opcode from the transaction header
+   * @throws JuteException if the opcode is not a transaction type or the body is malformed
    */
   static Txn read(int type, JuteReader reader) {
     @Nullable OpCode op = OpCode.fromCode(type);
@@ -73,6 +72,6 @@ public sealed interface Txn
   }
 
   private static JuteException unknown(int type) {
-    return JuteException.of("txn type", type, "the type of a transaction");
+    return JuteException.of("txn type", type, "a transaction opcode");
   }
 }

@@ -4,25 +4,22 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * What the tree's digest must be after a transaction (ZOOKEEPER-3512).
+ * The expected digest of the data tree after a transaction (ZOOKEEPER-3512).
  *
- * @param version how the digest is computed; one of another version than {@link #VERSION} cannot be
- *     compared
- * @param treeDigest the sum of the digests of all nodes
+ * @param version the digest algorithm version; only digests with {@link #VERSION} can be compared
+ * @param treeDigest the sum of the digests of all znodes
  */
 public record TxnDigest(int version, long treeDigest) {
-  /** The version of the computation that releases have used from 3.6 on. */
+  /** The digest algorithm version used since ZooKeeper 3.6. */
   public static final int VERSION = 2;
 
-  /** How many bytes a digest takes. */
+  /** The serialized size of a digest. */
   public static final int BYTES = 12;
 
-  /** Reads a digest. */
   public static TxnDigest read(JuteReader reader) {
     return new TxnDigest(reader.readInt("digest version"), reader.readLong("treeDigest"));
   }
 
-  /** Writes this digest. */
   public void write(JuteWriter writer) {
     writer.writeInt(version);
     writer.writeLong(treeDigest);

@@ -6,20 +6,18 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands before the record of every transaction.
+ * The header of every transaction.
  *
- * @param sessionId the session that asked for it
- * @param cxid the xid of the request, 0 when a server made it
- * @param zxid the transaction's place in the order of all: epoch in the high half, counter in the
- *     low half
- * @param timeMs the leader's wall clock when it was decided
- * @param type the code of the operation
+ * @param sessionId the session that made the request
+ * @param cxid the request's xid, or 0 for a server-generated transaction
+ * @param zxid the transaction id: the epoch in the high 32 bits and a counter in the low 32 bits
+ * @param timeMs the leader's wall clock time when it created the transaction
+ * @param type the opcode
  */
 public record TxnHeader(long sessionId, int cxid, long zxid, long timeMs, int type) {
-  /** How many bytes a header takes. */
+  /** The serialized size of a transaction header. */
   public static final int BYTES = 32;
 
-  /** Reads a header. */
   public static TxnHeader read(JuteReader reader) {
     return new TxnHeader(
         reader.readLong("clientId"),
@@ -29,7 +27,6 @@ public record TxnHeader(long sessionId, int cxid, long zxid, long timeMs, int ty
         reader.readInt("type"));
   }
 
-  /** Writes this header. */
   public void write(JuteWriter writer) {
     writer.writeLong(sessionId);
     writer.writeInt(cxid);

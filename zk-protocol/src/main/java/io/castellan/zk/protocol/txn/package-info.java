@@ -1,14 +1,14 @@
 /**
- * Transactions: what a leader has decided, as it is proposed to the ensemble and stands in the log.
+ * ZooKeeper transactions, as proposed by the leader and stored in the transaction log.
  *
- * <p>One serialized form serves both: {@link io.castellan.zk.protocol.txn.LoggedTxn} is header,
- * record and, optionally, the digest of the tree afterwards. A record does not say which of two
- * operations it belongs to (create and create2, delete and deleteContainer, setData and reconfig);
- * the type beside it does.
+ * <p>Both use the same serialized form, {@link io.castellan.zk.protocol.txn.LoggedTxn}: a header, a
+ * body, and optionally the digest of the data tree after the transaction. Some bodies are shared by
+ * two operations (create and create2, delete and deleteContainer, setData and reconfig), which only
+ * the type field distinguishes.
  *
- * <p>What looks wrong and is right: a create may end before its last field, as ZooKeeper before 3.4
- * wrote it; the record of closeSession may be missing altogether; and bytes that follow a record
- * and are no digest are ignored.
+ * <p>The readers deliberately accept three irregularities. A create may lack its last field, as
+ * written before ZooKeeper 3.4. A closeSession may have no body. Trailing bytes that are not a
+ * digest are ignored.
  */
 @NullMarked
 package io.castellan.zk.protocol.txn;

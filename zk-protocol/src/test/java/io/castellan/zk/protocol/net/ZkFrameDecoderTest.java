@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class ZkFrameDecoderTest {
-  /** The first frame of a client that wants a new session, then a ping. */
+  /** A connect request for a new session, followed by a ping. */
   private static final byte[] STREAM =
       ByteBufUtil.decodeHexDump(
           "0000002d00000000000000000000000000007530000000000000000000000010"
@@ -22,7 +22,7 @@ class ZkFrameDecoderTest {
               + "00000008fffffffe0000000b");
 
   @Test
-  void cutsTheSameFramesWhereverTheBytesAreSplit() {
+  void decodesSameFramesAtEverySplitPoint() {
     for (int split = 0; split <= STREAM.length; split++) {
       EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
       channel.writeInbound(Unpooled.copiedBuffer(STREAM, 0, split));
@@ -39,7 +39,7 @@ class ZkFrameDecoderTest {
   }
 
   @Test
-  void takesACommandOnlyAsTheFirstBytes() {
+  void acceptsFourLetterWordOnlyAtStartOfServerConnection() {
     EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
     channel.writeInbound(Unpooled.copiedBuffer("ruok\nmore", StandardCharsets.US_ASCII));
     assertEquals(FourLetterWord.RUOK, channel.readInbound());
@@ -53,7 +53,7 @@ class ZkFrameDecoderTest {
   }
 
   @Test
-  void refusesALengthOutOfBoundsAndNamesIt() {
+  void rejectsInvalidFrameLengthAndReportsIt() {
     for (int length : new int[] {1001, -1, Integer.MIN_VALUE, Integer.MAX_VALUE}) {
       EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
       CorruptedFrameException e =

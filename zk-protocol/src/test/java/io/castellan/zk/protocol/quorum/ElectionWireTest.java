@@ -23,12 +23,12 @@ import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager.InitialMessage;
 import org.junit.jupiter.api.Test;
 
-/** What election ports say, in the forms of every release. */
+/** Tests the election port's messages in the formats of all ZooKeeper releases. */
 class ElectionWireTest {
   private static final String CONFIG = "server.1=a:1:2\nversion=\u00e9";
 
   @Test
-  void writesTheMessageThatStockWrites() throws Exception {
+  void notificationBytesMatchApacheZooKeeper() throws Exception {
     Method build =
         FastLeaderElection.class.getDeclaredMethod(
             "buildMsg", int.class, long.class, long.class, long.class, long.class, byte[].class);
@@ -55,21 +55,21 @@ class ElectionWireTest {
   }
 
   @Test
-  void readsTheMessagesOfOlderReleases() {
+  void readsNotificationsFromOlderReleases() {
     byte[] whole =
         bytes(new ElectionMessage(PeerState.FOLLOWING, 3, 0x200000007L, 11, 5, 2, CONFIG)::write);
     assertEquals(
         new ElectionMessage(PeerState.FOLLOWING, 3, 0x200000007L, 11, 2, 0, null),
         read(Arrays.copyOf(whole, 28)),
-        "before 3.4: the epoch is that of the zxid");
+        "before 3.4, the peer epoch is taken from the zxid");
     assertEquals(
         new ElectionMessage(PeerState.FOLLOWING, 3, 0x200000007L, 11, 5, 0, null),
         read(Arrays.copyOf(whole, 40)),
-        "3.4: its version counts as 0");
+        "a 3.4 notification is read as version 0");
   }
 
   @Test
-  void refusesEveryOtherLength() {
+  void rejectsNotificationWithInvalidLengthOrState() {
     byte[] whole = bytes(new ElectionMessage(PeerState.LOOKING, 3, 7, 11, 5, 2, CONFIG)::write);
     for (int length = 0; length < whole.length; length++) {
       byte[] cut = Arrays.copyOf(whole, length);
@@ -88,7 +88,7 @@ class ElectionWireTest {
   }
 
   @Test
-  void saysHelloAsStockUnderstandsIt() throws Exception {
+  void apacheZooKeeperParsesInitialMessage() throws Exception {
     ElectionHello one = new ElectionHello(ElectionHello.Version.V1, 2, List.of("10.0.0.2:3888"));
     assertEquals(
         "ffffffffffff000000000000000000020000000d31302e302e302e323a33383838",
@@ -107,7 +107,7 @@ class ElectionWireTest {
   }
 
   @Test
-  void knowsWhenAHelloIsWhole() {
+  void neededBytesDetectsCompleteInitialMessage() {
     for (ElectionHello hello :
         List.of(
             new ElectionHello(null, 7, List.of()),
@@ -123,7 +123,7 @@ class ElectionWireTest {
   }
 
   @Test
-  void refusesAHelloThatLies() {
+  void rejectsInitialMessageWithInvalidAddressLengthOrVersion() {
     byte[] hello = bytes(new ElectionHello(ElectionHello.Version.V1, 7, List.of("host:1"))::write);
     for (int lie : new int[] {-1, 0, 2049, Integer.MAX_VALUE}) {
       byte[] lying = hello.clone();
