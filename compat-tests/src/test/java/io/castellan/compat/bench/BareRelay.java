@@ -15,10 +15,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * What the machine alone adds to a record's way. The same threads wake each other as with Kafka's
- * clients (application, sender, server, consumer), but the server only copies from one socket to
- * another, and there is no protocol and no file. On a virtual machine, whose idle processors may
- * take milliseconds to wake, this can be much of a broker's tail latency.
+ * Measures the latency that the machine alone adds to a record. It has the same thread handoffs as
+ * Kafka's clients (application, sender, server, consumer), but the server only copies between
+ * sockets, with no protocol or file I/O. On a virtual machine, where an idle CPU can take
+ * milliseconds to wake, this can be a large part of a broker's tail latency.
  */
 final class BareRelay {
   private static final int PATIENCE_MS = 60_000;
@@ -26,9 +26,9 @@ final class BareRelay {
   private BareRelay() {}
 
   /**
-   * The 99th percentile in microseconds, counted from when each record was due.
+   * Returns the p99 latency in microseconds, measured from each record's scheduled send time.
    *
-   * @param rate records a second
+   * @param rate records per second
    */
   static double p99(int rate, int seconds) {
     int count = rate * seconds;
@@ -54,10 +54,10 @@ final class BareRelay {
       Arrays.sort(nanos);
       return nanos[(int) (0.99 * count)] / 1e3;
     } catch (IOException | ExecutionException e) {
-      throw new IllegalStateException("relay failed", e);
+      throw new IllegalStateException("Loopback relay failed", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while records were relayed", e);
+      throw new IllegalStateException("Interrupted while relaying records", e);
     } finally {
       threads.shutdownNow();
     }

@@ -20,11 +20,12 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
 /**
- * The main class of the benchmark: {@code [PHASE…]}, of {@link Phase}, all of them if none is
- * named. Prints what it does on standard error and the table on standard output.
+ * Runs the benchmark. The arguments are {@link Phase} names; with none, all phases run. Progress
+ * goes to standard error and the result table to standard output.
  *
- * <p>Ours is started by {@code bin/castellan} (or what the system property {@code
- * castellan.command} names), stock by the harness with the JVM options of its scripts.
+ * <p>Castellan is started with {@code bin/castellan}, or with the script in the {@code
+ * castellan.command} system property. The Apache servers are started by the harness with the JVM
+ * options of their scripts.
  */
 public final class Bench {
   private static final int STARTS = 3;
@@ -37,10 +38,10 @@ public final class Bench {
   private static final int CREATES = 40_000;
   private static final int CREATE_RATE = 4_000;
 
-  /** bin/zkServer.sh: 1000 MB of heap, everything else the JVM's default. */
+  /** The JVM options of bin/zkServer.sh: a 1000 MB heap and otherwise the JVM's defaults. */
   static final List<String> ZOOKEEPER_JVM = List.of("-Xmx1000m");
 
-  /** bin/kafka-run-class.sh and kafka-server-start.sh. */
+  /** The JVM options of bin/kafka-run-class.sh and kafka-server-start.sh. */
   static final List<String> KAFKA_JVM =
       List.of(
           "-Xmx1G",
@@ -61,14 +62,14 @@ public final class Bench {
     this.loads = loads;
   }
 
-  /** Runs the phases; exit code 2 for a wrong argument. */
+  /** Runs the given phases. Exits with status 2 for an unknown phase name. */
   public static void main(String[] args) {
     Set<Phase> phases = EnumSet.noneOf(Phase.class);
     for (String arg : args) {
       try {
         phases.add(Phase.valueOf(arg.toUpperCase(Locale.ROOT)));
       } catch (IllegalArgumentException e) {
-        System.err.println("phase: " + arg + " (expected: " + names() + ")");
+        System.err.println("Unknown phase: " + arg + " (expected: " + names() + ")");
         System.exit(2);
       }
     }
@@ -76,14 +77,16 @@ public final class Bench {
       phases.addAll(Phase.all());
     }
     useScript();
-    System.setProperty("castellan.patience", "10"); // some servers have a lot to read or to close
+    // some servers need a long time to load or shut down
+    System.setProperty("castellan.patience", "10");
     try (Loads loads = new Loads()) {
       new Bench(loads).run(phases);
     }
   }
 
   /**
-   * The script builds the server and its class archive when they are due; not while it is timed.
+   * Runs the script's build step first, so that building the server and its class archive is not
+   * timed.
    */
   private static void useScript() {
     if (System.getProperty("castellan.command") != null) {
@@ -93,13 +96,13 @@ public final class Bench {
     try {
       int status = new ProcessBuilder(script, "build").inheritIO().start().waitFor();
       if (status != 0) {
-        throw new IllegalStateException(script + " build: exit code " + status);
+        throw new IllegalStateException(script + " build failed with exit code " + status);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + script + " built", e);
+      throw new IllegalStateException("Interrupted while running " + script + " build", e);
     }
     System.setProperty("castellan.command", script);
   }
@@ -182,12 +185,12 @@ public final class Bench {
     try (Workspace workspace = new Workspace("bench");
         Pair stockServers = stock(workspace);
         Pair ourServers = ours(workspace)) {
-      Subject stock = new Subject("stock", stockServers);
-      Subject ours = new Subject("ours", ourServers);
+      Subject stock = new Subject("apache", stockServers);
+      Subject ours = new Subject("castellan", ourServers);
       for (Phase phase : phases) {
         switch (phase) {
           case START -> {
-            // Done, on servers of its own.
+            // Already measured, on separate servers.
           }
           case MEMORY -> memory(stock, ours);
           case GET -> {
@@ -201,16 +204,16 @@ public final class Bench {
           case SET -> cpu(stock, ours, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
           case ALONE -> alone(stock, ours);
           case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> {
-            // By brokers alone, below.
+            // Measured later, by the single-broker benchmark.
           }
           case LATENCY, REPLICATE, QUIET, GAP, FAILOVER, PARTITIONS, RESTART, MANY, COLD -> {
-            // On servers of their own, below.
+            // Measured later, on separate servers.
           }
           case COMMITS, TRANSACTIONS, REBALANCE, OFFSETS -> {
-            // On servers of their own, below.
+            // Measured later, on separate servers.
           }
           case SNAPSHOT, TREE, WATCH, ENSEMBLE, ELECTION -> {
-            // On servers of their own, below.
+            // Measured later, on separate servers.
           }
         }
       }
@@ -218,7 +221,7 @@ public final class Bench {
   }
 
   static Pair stock(Workspace workspace) {
-    return stock(workspace.directory("stock"));
+    return stock(workspace.directory("apache"));
   }
 
   static Pair stock(Path directory) {
@@ -230,7 +233,7 @@ public final class Bench {
   }
 
   static Pair ours(Workspace workspace) {
-    return ours(workspace.directory("ours"));
+    return ours(workspace.directory("castellan"));
   }
 
   static Pair ours(Path directory) {
@@ -238,7 +241,8 @@ public final class Bench {
   }
 
   /**
-   * The best of some, by turns: a start has one true cost, and everything else is the machine's.
+   * Measures startup time. The best of several alternating starts is used, because noise only adds
+   * time.
    */
   private void start() {
     double stock = Double.MAX_VALUE;
@@ -253,20 +257,22 @@ public final class Bench {
         }
       }
     }
-    add(Row.atMost("start to first answers of both, s", stock, ours, 0.35));
+    add(Row.atMost("startup until both protocols respond, s", stock, ours, 0.35));
   }
 
   private void memory(Subject stock, Subject ours) {
     rest(REST);
-    add(Row.atMost("resident memory at rest, MiB", stock.residentMib(), ours.residentMib(), 0.25));
+    add(
+        Row.atMost(
+            "resident memory when idle, MiB", stock.residentMib(), ours.residentMib(), 0.25));
   }
 
-  /** Nothing is asked of the servers for so long. */
+  /** Sleeps for the given duration, leaving the servers idle. */
   static void rest(Duration duration) {
     restUntil(System.nanoTime() + duration.toNanos());
   }
 
-  /** The same until a moment of {@link System#nanoTime}. */
+  /** Sleeps until the given {@link System#nanoTime} value. */
   static void restUntil(long until) {
     for (long now = System.nanoTime(); now < until; now = System.nanoTime()) {
       LockSupport.parkNanos(until - now);
@@ -305,7 +311,7 @@ public final class Bench {
       timeGets(subject, WARM_UP_GETS / 10);
     }
     least(
-        "ZooKeeper get alone, p50 µs",
+        "ZooKeeper sequential get, p50 µs",
         0.8,
         stock,
         ours,
@@ -320,9 +326,7 @@ public final class Bench {
     return "/bench-" + ++roots;
   }
 
-  /**
-   * The least of some measurements by turns: whatever else the machine does can only add to a cost.
-   */
+  /** Reports the minimum of several alternating measurements, because noise only adds to a cost. */
   private void least(
       String what, double goal, Subject stock, Subject ours, ToDoubleFunction<Subject> measure) {
     double stockLeast = Double.MAX_VALUE;
@@ -334,7 +338,7 @@ public final class Bench {
     add(Row.atMost(what, stockLeast, oursLeast, goal));
   }
 
-  /** The most of some measurements by turns. */
+  /** Reports the maximum of several alternating measurements. */
   private void most(
       String what, double goal, Subject stock, Subject ours, ToDoubleFunction<Subject> measure) {
     double stockMost = 0;
@@ -353,7 +357,7 @@ public final class Bench {
 
   static ToolRun check(ToolRun run) {
     if (run.exitCode() != 0) {
-      throw new IllegalStateException("load failed: " + run);
+      throw new IllegalStateException("Load generator failed: " + run);
     }
     return run;
   }

@@ -14,16 +14,16 @@ import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What a broker is measured by, beside two releases of stock's: 3.4.1 on its ZooKeeper, and 4.4.0,
- * which needs none. Ours is compared with whichever does better.
+ * Compares a single Castellan broker with the better of two Apache Kafka releases: 3.4.1 with
+ * ZooKeeper, and 4.4.0 in KRaft mode.
  */
 final class BrokerPhases implements AutoCloseable {
   private static final int ROUNDS = 2;
 
-  /** Compilers are done with a server after this much, and only then does work show its cost. */
+  /** Enough rounds for JIT compilation to finish, so that the steady-state cost is measured. */
   private static final int PRODUCE_ROUNDS = 3;
 
-  /** Six hundred fetches each, which compilers take no notice of for a while. */
+  /** Each round is only about 600 fetches, so JIT compilation takes more rounds. */
   private static final int CONSUME_ROUNDS = 10;
 
   private static final int WARM_UP_RECORDS = 300_000;
@@ -41,13 +41,14 @@ final class BrokerPhases implements AutoCloseable {
     this.rows = rows;
     Pair older = Bench.stock(workspace);
     Pair newer = Bench.newer(workspace.directory("4.4.0"));
-    this.ours = new Subject("ours", Bench.ours(workspace));
+    this.ours = new Subject("castellan", Bench.ours(workspace));
     this.all = List.of(new Subject("3.4.1", older), new Subject("4.4.0", newer), ours);
   }
 
   void run(Set<Phase> phases) {
     if (phases.contains(Phase.IDLE)) {
-      idle(); // first: memory that a load has left free would hide what connections take
+      // runs first, because memory freed after a load would hide the connections' cost
+      idle();
     }
     if (phases.contains(Phase.PRODUCE) || phases.contains(Phase.CONSUME)) {
       produce("bench", Loads.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
@@ -66,7 +67,10 @@ final class BrokerPhases implements AutoCloseable {
     }
   }
 
-  /** Stated beside it: what each further connection adds, of which no server has a large part. */
+  /**
+   * Measures resident memory with idle connections, and also reports the small cost of each
+   * additional connection.
+   */
   private void idle() {
     double[] each = new double[all.size()];
     row(
@@ -85,7 +89,8 @@ final class BrokerPhases implements AutoCloseable {
           }
         });
     rows.accept(
-        Row.stated("resident memory of one more, KiB", Math.min(each[0], each[1]), each[2]));
+        Row.stated(
+            "resident memory per extra connection, KiB", Math.min(each[0], each[1]), each[2]));
   }
 
   private void produce(String topic, int recordSize, String what, double goal) {
@@ -126,7 +131,10 @@ final class BrokerPhases implements AutoCloseable {
                 Bench.check(loads.produceLines(subject, "acksall", 2 * RECORDS, payload))));
   }
 
-  /** The report ends with {@code … records/sec (12.34 MB/sec), …}. */
+  /**
+   * Parses the throughput from producer-perf-test output, which ends with {@code … records/sec
+   * (12.34 MB/sec), …}.
+   */
   static double megabytesPerSecond(ToolRun run) {
     String out = run.out();
     int end = out.lastIndexOf(" MB/sec");
@@ -148,8 +156,8 @@ final class BrokerPhases implements AutoCloseable {
   }
 
   /**
-   * Measures all by turns, and takes the best of some rounds: whatever else the machine does can
-   * only add to a cost.
+   * Measures each target in turn and reports the best of several rounds, because noise only adds to
+   * a cost.
    */
   private void row(
       BiFunction<Double, Double, Double> better,

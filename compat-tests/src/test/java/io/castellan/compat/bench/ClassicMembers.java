@@ -15,20 +15,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members of a classic group, each on a connection of its own. One thread speaks for all of
- * them: it has written down beforehand what each will say, and reads later what it was told, so
- * that the time of a rebalance is the coordinator's.
+ * Simulates the members of a classic group, each on its own connection. One thread drives all of
+ * them. It encodes requests before and decodes responses after the timed section, so that the
+ * rebalance time reflects the coordinator.
  */
 final class ClassicMembers implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** As long as a consumer's of a few topics. */
+  /** About the size of a consumer's subscription to a few topics. */
   private static final Bytes SUBSCRIPTION = Bytes.wrap(new byte[60]);
 
   private static final Bytes ASSIGNMENT = Bytes.wrap(new byte[40]);
   private static final int TIMEOUT_MS = 300_000;
 
-  /** The last version in which a member need not ask for its id first. */
+  /** The last JoinGroup version that does not require a member id to be requested first. */
   private static final int JOIN_VERSION = 3;
 
   private static final int SYNC_VERSION = 2;
@@ -38,19 +38,23 @@ final class ClassicMembers implements AutoCloseable {
   private final List<Member> members = new ArrayList<>();
   private final String group;
 
-  /** All are members when this returns, and each has its part. */
+  /**
+   * Creates the group. When the constructor returns, all members have joined and received their
+   * assignments.
+   */
   ClassicMembers(int port, String group, int count) throws IOException {
     this.group = group;
     for (int i = 0; i < count; i++) {
       members.add(new Member(new MessageSession(port)));
     }
     Member first = members.get(0);
-    Waiting.until("a coordinator", LIMIT, first::joinsAlone);
-    // While the first has not joined again the others wait for it, and so for each other.
+    Waiting.until("the group coordinator to accept the first member", LIMIT, first::joinsAlone);
+    // The rebalance cannot complete until the first member rejoins, so all others join the same
+    // generation.
     for (Member other : members.subList(1, count)) {
       other.session.write(other.join());
     }
-    Waiting.until("all members", LIMIT, () -> first.memberCount() == count);
+    Waiting.until("all members to join the group", LIMIT, () -> first.memberCount() == count);
     first.session.write(first.join());
     for (Member member : members) {
       member.onJoined(member.session.read());
@@ -64,8 +68,8 @@ final class ClassicMembers implements AutoCloseable {
   }
 
   /**
-   * One joins again, as if its subscription had changed, and so do all others as soon as a
-   * heartbeat has told them. Returns the seconds until the last has its part.
+   * Triggers a rebalance by rejoining the leader; the other members rejoin once a heartbeat reports
+   * it. Returns the seconds until the last member has its assignment.
    */
   double rebalance() throws IOException {
     int count = members.size();
@@ -117,7 +121,7 @@ final class ClassicMembers implements AutoCloseable {
     private String id = "";
     private int generation;
 
-    /** What the leader is told of all members; nobody else is. */
+    /** The member list from the JoinGroup response, which is empty except for the group leader. */
     private List<JoinGroup.Response.Member> told = List.of();
 
     Member(MessageSession session) {
@@ -184,7 +188,7 @@ final class ClassicMembers implements AutoCloseable {
               .errorCode());
     }
 
-    /** Returns when a heartbeat says that the group is being made anew. */
+    /** Sends heartbeats until one returns REBALANCE_IN_PROGRESS. */
     void awaitRebalance() throws IOException {
       byte[] heartbeat =
           MessageSession.encoded(

@@ -24,22 +24,23 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Who consumes at a log's end must not notice that another one reads the log from its beginning,
- * which is in no memory any more, as fast as he can.
+ * Measures how a consumer that reads an uncached log from the beginning, at full speed, affects the
+ * latency of a consumer at the log end.
  *
- * <p>One client writes and reads at the end all the time. In each round the log is taken out of
- * memory, then that client is alone for some seconds, then the reader reads for as many; the
- * medians of the rounds count, and the worst is stated.
+ * <p>One client produces and consumes at the log end throughout. Each round evicts the log from the
+ * page cache, measures that client alone for a few seconds, and then measures it for the same time
+ * while the cold reader runs. The medians over the rounds are compared, and the worst round is also
+ * reported.
  *
- * <p>The reader's own work is not the server's, and would be done on another machine: for the goal
- * he has a processor for himself, and the server and the other client have the rest, alone as well
- * as beside him. Some rounds before, all share all processors. That tells more of the machine: a
- * virtual one with a quota is stopped for milliseconds by a plain {@code dd} from its disk.
+ * <p>In production the cold reader would run on another machine. For the rounds that count toward
+ * the goal it is therefore pinned to its own CPU, and the server and the other client use the rest.
+ * Earlier rounds share all CPUs. They mostly characterize the machine: even a plain {@code dd} from
+ * disk can stall a virtual machine with a CPU quota for milliseconds.
  */
 final class ColdReader {
   private static final String TOPIC = "cold";
-  private static final String TIMES = "  times that of before";
-  private static final String SPEED = "  the reader's MB/s";
+  private static final String TIMES = "  slowdown factor";
+  private static final String SPEED = "  cold reader throughput, MB/s";
   private static final int RECORDS = 3 << 20;
   private static final int RATE = 2_000;
   private static final int WARM_UP_ROUNDS = 3;
@@ -58,15 +59,15 @@ final class ColdReader {
   }
 
   /**
-   * A round: the 99th percentiles, in microseconds from when a record was due until its consumer
-   * had it.
+   * The results of one round. Latencies are p99 values in microseconds, from a record's scheduled
+   * send time to its consumption.
    *
-   * @param readMegabytes a second, by the reader
-   * @param stolenMs by the host of a virtual machine, while he read
+   * @param readMegabytes the cold reader's throughput in MB/s
+   * @param stolenMs the CPU steal time while the cold reader ran
    */
   private record Delays(double alone, double beside, double readMegabytes, long stolenMs) {}
 
-  /** The medians of some rounds, and the worst of them beside the reader. */
+  /** The medians over several rounds, and the worst latency measured while the cold reader ran. */
   private record Summary(double alone, double beside, double worst, double readMegabytes) {
     static Summary of(List<Delays> rounds) {
       return new Summary(
@@ -86,24 +87,25 @@ final class ColdReader {
   }
 
   void run(Consumer<Row> rows) {
-    List<Delays> stockRounds = rounds("stock", Bench::stock);
-    List<Delays> ourRounds = rounds("ours", Bench::ours);
+    List<Delays> stockRounds = rounds("apache", Bench::stock);
+    List<Delays> ourRounds = rounds("castellan", Bench::ours);
     Summary stock = Summary.of(stockRounds.subList(SHARING_ROUNDS, SHARING_ROUNDS + APART_ROUNDS));
     Summary ours = Summary.of(ourRounds.subList(SHARING_ROUNDS, SHARING_ROUNDS + APART_ROUNDS));
-    state(rows, "p99 at a log's end, µs", stock, ours);
+    state(rows, "consumer latency at log end, p99 µs", stock, ours);
     rows.accept(Row.bounded(TIMES, stock.times(), ours.times(), 2));
-    rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes)); // what that costs
+    // shows the cost to the cold reader
+    rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes));
 
     stock = Summary.of(stockRounds.subList(0, SHARING_ROUNDS));
     ours = Summary.of(ourRounds.subList(0, SHARING_ROUNDS));
-    state(rows, "the same, all sharing all processors", stock, ours);
+    state(rows, "latency at log end, CPUs shared, p99 µs", stock, ours);
     rows.accept(Row.stated(TIMES, stock.times(), ours.times()));
     rows.accept(Row.stated(SPEED, stock.readMegabytes, ours.readMegabytes));
   }
 
   private static void state(Consumer<Row> rows, String what, Summary stock, Summary ours) {
     rows.accept(Row.stated(what, stock.alone, ours.alone));
-    rows.accept(Row.stated("  while it is read from the disk", stock.beside, ours.beside));
+    rows.accept(Row.stated("  during a cold read from disk", stock.beside, ours.beside));
     rows.accept(Row.stated("  in the worst round", stock.worst, ours.worst));
   }
 
@@ -116,7 +118,8 @@ final class ColdReader {
         Subject subject = new Subject(name, servers);
         Bench.check(loads.createTopic(subject, TOPIC));
         Bench.check(loads.produce(subject, TOPIC, RECORDS, Loads.RECORD_SIZE, "1"));
-        Machine.forget(files(directory)); // the first time takes long: all is yet to be written
+        // the first eviction is slow, because all data must be flushed
+        Machine.forget(files(directory));
         List<Delays> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));
         return rounds;
@@ -124,7 +127,7 @@ final class ColdReader {
     }
   }
 
-  /** The rounds after the warm-up. */
+  /** Runs all rounds and returns the results of those after the warm-up. */
   private static List<Delays> measure(
       Pair servers, ToolRunner tail, ToolRunner reader, Path directory) {
     long readerPid = reader.pid();
@@ -143,7 +146,8 @@ final class ColdReader {
       }
       Machine.forget(files(directory));
       if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
-        throw new IllegalStateException("round " + round + ": the log was not forgotten in time");
+        throw new IllegalStateException(
+            "Round " + round + ": the log was not evicted from the page cache in time");
       }
       Bench.restUntil(readsAt[round]);
       stolenMs[round] = -Machine.stolenMs();
@@ -179,7 +183,9 @@ final class ColdReader {
   }
 
   /**
-   * @param read a line of {@link ReadFromStart}
+   * Computes the results of one round.
+   *
+   * @param read a line of output from {@link ReadFromStart}
    */
   private static Delays delays(LongBuffer latencies, String read, long diskBytes, long stolenMs) {
     long[] words = Arrays.stream(read.split(" ", -1)).mapToLong(Long::parseLong).toArray();
@@ -188,11 +194,11 @@ final class ColdReader {
     double bytes = (double) words[2] * Loads.RECORD_SIZE;
     if ((double) diskBytes < 0.9 * bytes) {
       throw new IllegalStateException(
-          "bytes from the disk: "
+          "The read was not cold; bytes read from disk: "
               + diskBytes
               + " (expected: about "
               + (long) bytes
-              + ", as were read)");
+              + ", the bytes consumed)");
     }
     return new Delays(
         p99Micros(latencies, from - nanos(MEASURED_SECONDS), from),
@@ -201,7 +207,7 @@ final class ColdReader {
         stolenMs);
   }
 
-  /** Of the records that were due between two moments; not a number if there are none. */
+  /** Returns the p99 latency of the records scheduled in a time range, or NaN if there are none. */
   private static double p99Micros(LongBuffer latencies, long from, long until) {
     long[] sorted =
         IntStream.range(0, latencies.limit() / 2)
@@ -224,7 +230,7 @@ final class ColdReader {
     }
   }
 
-  /** The topic's segments and their indexes. */
+  /** Returns the topic's segment and index files. */
   private static List<Path> files(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {
       return files

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.ToDoubleFunction;
 
-/** The coordinators of groups and of transactions at work, in stock 3.4.1 and in ours. */
+/** Compares the group and transaction coordinators of Castellan and Apache Kafka 3.4.1. */
 final class Coordinators implements AutoCloseable {
   private static final int ROUNDS = 3;
   private static final int COMMITTING_GROUPS = 8;
@@ -23,7 +23,7 @@ final class Coordinators implements AutoCloseable {
   private static final int MEMBERS = 300;
   private static final int REBALANCES = 100;
 
-  /** Compilers are at work on both for the first few. */
+  /** JIT compilation affects the first few rounds on both sides. */
   private static final int REBALANCE_ROUNDS = 12;
 
   private final Loads loads;
@@ -31,11 +31,11 @@ final class Coordinators implements AutoCloseable {
   private final Subject stock;
   private final Subject ours;
 
-  /** Starts a pair of each, with a topic, and with the one that groups are kept in. */
+  /** Starts both sets of servers, and creates a test topic and the offsets topic on each. */
   Coordinators(Loads loads) {
     this.loads = loads;
-    this.stock = new Subject("stock", Bench.stock(workspace));
-    this.ours = new Subject("ours", Bench.ours(workspace));
+    this.stock = new Subject("apache", Bench.stock(workspace));
+    this.ours = new Subject("castellan", Bench.ours(workspace));
     for (Subject subject : List.of(stock, ours)) {
       Bench.check(loads.createTopic(subject, "t"));
       loads.client(CommitOffsets.class, subject.servers().bootstrap(), "t", "1", "1");
@@ -53,7 +53,7 @@ final class Coordinators implements AutoCloseable {
     }
     if (phases.contains(Phase.TRANSACTIONS)) {
       double[] most = best(ROUNDS, Math::max, this::transactions);
-      rows.accept(Row.atLeast("transactions of 100 records a second", most[0], most[1], 1.5));
+      rows.accept(Row.atLeast("transactions of 100 records, per second", most[0], most[1], 1.5));
     }
     if (phases.contains(Phase.REBALANCE)) {
       Map<Subject, Double> soonest = new HashMap<>();
@@ -73,13 +73,13 @@ final class Coordinators implements AutoCloseable {
               0.5));
       rows.accept(
           Row.stated(
-              "the same with its clients, ms",
+              "rebalance of 300 members, elapsed ms",
               soonest.getOrDefault(stock, 0.0),
               soonest.getOrDefault(ours, 0.0)));
     }
   }
 
-  /** Groups of one consumer commit, each one offset after another. */
+  /** Runs several single-consumer groups, each of which commits offsets sequentially. */
   private void commit(Subject subject) {
     loads.client(
         CommitOffsets.class,
@@ -99,7 +99,10 @@ final class Coordinators implements AutoCloseable {
             Integer.toString(RECORDS)));
   }
 
-  /** Returns how many milliseconds the quickest of many took, since each is short. */
+  /**
+   * Runs many rebalances and returns the duration of the fastest in milliseconds, since each is
+   * short.
+   */
   private static double rebalance(Subject subject) {
     String group = "crowd-" + System.nanoTime();
     try (ClassicMembers members =
@@ -114,7 +117,10 @@ final class Coordinators implements AutoCloseable {
     }
   }
 
-  /** Stock's best and ours, by turns; the first turn warms them up and does not count. */
+  /**
+   * Returns the best values for Apache Kafka and Castellan, measured alternately. The first round
+   * is a warm-up and is discarded.
+   */
   private double[] best(
       int rounds, DoubleBinaryOperator better, ToDoubleFunction<Subject> measure) {
     double[] best = new double[2];

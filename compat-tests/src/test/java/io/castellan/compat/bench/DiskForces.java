@@ -10,8 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * How long the disk takes to force a small write, with no server in between: nobody who promises
- * that a write is on disk can answer it sooner.
+ * Measures the disk's fsync latency for small writes, without a server. It is a lower bound on the
+ * latency of any durable write.
  */
 final class DiskForces {
   private static final int WRITE_BYTES = 300;
@@ -20,9 +20,9 @@ final class DiskForces {
   private DiskForces() {}
 
   /**
-   * The 99.9th percentile in microseconds, counted from when each write was due.
+   * Returns the p99.9 latency in microseconds, measured from each write's scheduled time.
    *
-   * @param rate writes a second, into room that the file has already
+   * @param rate writes per second, into a preallocated file
    */
   static double p999(Workspace workspace, int rate, int seconds) {
     Path file = workspace.directory("forces").resolve("written");

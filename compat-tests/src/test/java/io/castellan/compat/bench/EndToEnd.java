@@ -9,24 +9,26 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The time from when a record was due to be sent to when its consumer had it. Each server has the
- * machine to itself: the idle ones would wake up more often than the one that is measured.
+ * Measures the time from a record's scheduled send time to its consumption. Only one server runs at
+ * a time, because idle servers would wake up more often than the one being measured.
  */
 final class EndToEnd {
   private static final int RATE = 2_000;
   private static final int ROUNDS = 3;
   private static final int SECONDS = 40;
 
-  /** Until then the client's compilers take the time of both from it, and of whatever it asks. */
+  /**
+   * During this time the client's JIT compilation takes CPU from both the client and the server.
+   */
   private static final int WARM_UP_SECONDS = 28;
 
   private final Loads loads;
 
   /**
-   * The medians of some rounds. A server's own pauses are part of what it takes, so the best round
-   * would say too little.
+   * The median tail latencies over several rounds. The best round is not used, because a server's
+   * own pauses are part of its latency.
    *
-   * @param machineP99Micros that of a {@link BareRelay} right afterwards
+   * @param machineP99Micros the p99 of a {@link BareRelay} run immediately afterwards
    */
   record Tail(double p99Micros, double p999Micros, double machineP99Micros) {}
 
@@ -34,7 +36,7 @@ final class EndToEnd {
     this.loads = loads;
   }
 
-  /** With acks=1, beside the better of two releases of stock's. */
+  /** Compares Castellan with the better of two Apache Kafka releases, using acks=1. */
   void run(Consumer<Row> rows) {
     Tail older = alone(Bench::stock);
     Tail newer = alone(Bench::newer);
@@ -51,9 +53,12 @@ final class EndToEnd {
     rows.accept(ofMachine(stock, ours));
   }
 
-  /** What no server could have beaten, at the time of each. */
+  /**
+   * Returns the machine's baseline latency at the time of each measurement, which no server can
+   * beat.
+   */
   static Row ofMachine(Tail stock, Tail ours) {
-    return Row.stated("the machine alone, p99 µs", stock.machineP99Micros, ours.machineP99Micros);
+    return Row.stated("loopback baseline, p99 µs", stock.machineP99Micros, ours.machineP99Micros);
   }
 
   private Tail alone(Function<Path, Pair> start) {
@@ -63,10 +68,10 @@ final class EndToEnd {
     }
   }
 
-  /** Measures whoever answers there, on a new topic. */
+  /** Measures the cluster at the bootstrap address, using a new topic. */
   Tail of(String bootstrap, String acks) {
     Bench.check(loads.createTopic(bootstrap, "latency", 1));
-    round(bootstrap, acks); // warms the server up
+    round(bootstrap, acks); // warm-up round
     double[][] rounds = new double[ROUNDS][];
     Arrays.setAll(rounds, round -> round(bootstrap, acks));
     return new Tail(

@@ -8,29 +8,29 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.DoubleStream;
 
 /**
- * Three ZooKeeper servers of stock's, then three of ours, under the same loads, since six would not
- * leave each other the machine. Sessions are spread over all three, two of four with followers at
- * least.
+ * Runs the same loads against a three-server Apache ZooKeeper ensemble and then a Castellan
+ * ensemble. They run separately because six servers would compete for the machine. Sessions are
+ * spread over all three servers, with at least two of every four on followers.
  */
 final class Ensembles {
-  /** Compilers are done with a server after so many, and only then does it show what it can do. */
+  /** Enough rounds for JIT compilation to finish, so that peak throughput is measured. */
   private static final int ROUNDS = 5;
 
   private static final int WRITES = 40_000;
   private static final int READS = 200_000;
   private static final int WRITE_RATE = 2_000;
 
-  /** A rate at which servers are hardly busy: what is slow then is the disk, for all alike. */
+  /** A rate at which the servers are nearly idle, so that disk latency dominates on both sides. */
   private static final int LOW_RATE = 1_000;
 
   private static final int TIMED_SECONDS = 10;
 
-  /** The slowest write of a thousand is one stall of the disk: no single round can tell. */
+  /** A single disk stall decides the p99.9, so one round is not enough. */
   private static final int TIMED_ROUNDS = 3;
 
   private static final int ELECTIONS = 7;
 
-  /** Some seven snapshots of all that was written before, by each server, in the timed writes. */
+  /** Makes each server take about seven snapshots of the existing data during the timed writes. */
   private static final String OFTEN = "snapCount=3000";
 
   private final Loads loads;
@@ -40,7 +40,10 @@ final class Ensembles {
     this.loads = loads;
   }
 
-  /** What was measured of one ensemble: the best of some rounds, and percentiles. */
+  /**
+   * The best throughput over several rounds, the CPU cost and the latency percentiles of one
+   * ensemble.
+   */
   private record Measured(
       double creates,
       double sets,
@@ -51,7 +54,7 @@ final class Ensembles {
       double p999OfDisk,
       double p999DuringSnapshots) {}
 
-  /** Three servers under load. */
+  /** Measures throughput, CPU cost and write latency of both ensembles. */
   void underLoad(Consumer<Row> rows) {
     Measured stock = measure(true);
     Measured ours = measure(false);
@@ -60,7 +63,7 @@ final class Ensembles {
     rows.accept(Row.atLeast("3 servers, get, op/s", stock.gets, ours.gets, 1.5));
     rows.accept(
         Row.atMost(
-            "3 servers, CPU µs/write of all at " + WRITE_RATE + "/s",
+            "3 servers, total CPU µs/write at " + WRITE_RATE + "/s",
             stock.cpuMicros,
             ours.cpuMicros,
             0.5));
@@ -74,7 +77,7 @@ final class Ensembles {
             0.5));
     String low = " at " + LOW_RATE + "/s, p99.9 µs";
     rows.accept(Row.atMost("3 servers, set" + low, stock.p999AtLowRate, ours.p999AtLowRate, 0.5));
-    rows.accept(Row.stated("the disk alone, force" + low, stock.p999OfDisk, ours.p999OfDisk));
+    rows.accept(Row.stated("disk baseline, fsync" + low, stock.p999OfDisk, ours.p999OfDisk));
   }
 
   private Measured measure(boolean stock) {
@@ -142,7 +145,7 @@ final class Ensembles {
     return Double.parseDouble(percentiles.split(" ", -1)[2]);
   }
 
-  /** The time from the death of a leader until another one serves: the median of some. */
+  /** Measures the median time from killing the leader until a new leader is serving. */
   static Row elections() {
     return Row.atMost(
         "3 servers, time to a new leader, ms", medianElection(true), medianElection(false), 0.5);
@@ -153,7 +156,8 @@ final class Ensembles {
         ThreeServers servers = new ThreeServers(stock, workspace)) {
       double[] tookMs =
           DoubleStream.generate(servers::replaceLeader).limit(ELECTIONS).sorted().toArray();
-      System.err.println((stock ? "stock" : "ours") + ", new leaders, ms: " + rounded(tookMs));
+      System.err.println(
+          (stock ? "apache" : "castellan") + ", election times, ms: " + rounded(tookMs));
       return tookMs[ELECTIONS / 2];
     }
   }

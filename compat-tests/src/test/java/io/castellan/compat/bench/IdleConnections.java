@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Connections that have said who they are and then nothing: most of what a broker with many clients
- * has at any moment.
+ * Holds Kafka connections that send one request and then stay idle, as most connections to a broker
+ * with many clients do.
  */
 final class IdleConnections implements AutoCloseable {
   private final Subject subject;
@@ -21,7 +21,7 @@ final class IdleConnections implements AutoCloseable {
     this.subject = subject;
   }
 
-  /** So many more. */
+  /** Opens {@code count} additional connections. */
   void open(int count) {
     try {
       for (int i = 0; i < count; i++) {
@@ -34,7 +34,7 @@ final class IdleConnections implements AutoCloseable {
     }
   }
 
-  /** ApiVersions v0, which every client begins with. */
+  /** Sends ApiVersions v0, the first request of every client, and reads the response. */
   private static void greet(Socket socket) throws IOException {
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.write(new byte[] {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0});
@@ -48,7 +48,7 @@ final class IdleConnections implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException gone) {
-        // Then it is closed.
+        // The socket is unusable either way.
       }
     }
   }

@@ -4,12 +4,15 @@ import io.castellan.compat.client.MeasureGap;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Three brokers with the default timeouts, and a producer whose leader is killed. */
+/**
+ * Measures how long a producer stalls when its partition leader is killed, on three brokers with
+ * default timeouts.
+ */
 final class KilledLeader {
   private static final String TOPIC = "replicated";
   private static final int PARTITIONS = 3;
 
-  /** Who is killed; the first broker is the controller, and one that dies is another matter. */
+  /** The broker to kill. Broker 0 is the controller, whose failure is a different scenario. */
   private static final int VICTIM = 2;
 
   private static final List<String> LINES =
@@ -24,10 +27,12 @@ final class KilledLeader {
   void run(Consumer<Row> rows) {
     double stock = gapSeconds(true);
     double ours = gapSeconds(false);
-    rows.accept(Row.atMost("no leader after kill -9, producer's s", stock, ours, 0.5));
+    rows.accept(Row.atMost("producer stall after leader kill -9, s", stock, ours, 0.5));
   }
 
-  /** From the kill to the next acknowledgement; no record may fail meanwhile. */
+  /**
+   * Returns the time from the kill to the next acknowledgement. No record may fail in the meantime.
+   */
   private double gapSeconds(boolean stock) {
     try (Trio trio = new Trio(stock, "killed", LINES)) {
       Bench.check(loads.createTopic(trio.bootstrap(), TOPIC, PARTITIONS));

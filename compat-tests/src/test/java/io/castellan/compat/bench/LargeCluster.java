@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
- * Ten thousand partitions on three brokers: how long it takes to make them, to change the
- * controller, and to have others lead when a broker is killed that is not the controller.
+ * Measures three brokers with 10,000 partitions: topic creation, controller failover, and leader
+ * failover after a broker other than the controller is killed.
  */
 final class LargeCluster {
   private static final int PARTITIONS = Integer.getInteger("castellan.bench.partitions", 10_000);
@@ -18,7 +18,7 @@ final class LargeCluster {
           "auto.leader.rebalance.enable=false",
           "controller.socket.timeout.ms=120000");
 
-  /** Seconds, of one cluster. */
+  /** The durations measured on one cluster, in seconds. */
   private record Measured(double creation, double controller, double kill) {}
 
   private final Loads loads;
@@ -31,9 +31,10 @@ final class LargeCluster {
     Measured ours = measure(false);
     Measured stock = measure(true);
     String many = String.format(Locale.ROOT, "%,d partitions: ", PARTITIONS);
-    rows.accept(Row.atMost(many + "made, s", stock.creation, ours.creation, 0.3));
-    rows.accept(Row.atMost(many + "controller, s", stock.controller, ours.controller, 0.3));
-    rows.accept(Row.atMost(many + "kill -9, s", stock.kill, ours.kill, 0.3));
+    rows.accept(Row.atMost(many + "creation, s", stock.creation, ours.creation, 0.3));
+    rows.accept(
+        Row.atMost(many + "controller failover, s", stock.controller, ours.controller, 0.3));
+    rows.accept(Row.atMost(many + "broker kill -9, s", stock.kill, ours.kill, 0.3));
   }
 
   private Measured measure(boolean stock) {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Many partitions: how long it takes to make them, and to be back after a kill with records in all
- * of them, on stock and on ours, each on a pair of servers of its own.
+ * Measures a single broker with many partitions: creation time, recovery time after a kill, startup
+ * time and memory. Each measurement uses its own servers.
  */
 final class LargeLogs {
   private static final int NEW_PARTITIONS = 1_000;
@@ -19,20 +19,20 @@ final class LargeLogs {
   private static final int RESTARTS = 2;
   private static final int RECORDS_A_GIB = 1 << 20;
 
-  /** How much is written before the kills, in GiB. */
+  /** The amount of data written before the broker is killed, in GiB. */
   private static final double GIB =
       Double.parseDouble(System.getProperty("castellan.bench.gib", "1"));
 
-  /** How many partitions one broker is given, in topics of a thousand. */
+  /** The number of partitions for the {@code many} phase, created in topics of 1,000. */
   private static final int MANY = Integer.getInteger("castellan.bench.partitions", 20_000);
 
   /**
-   * How many stock gets: it keeps a file open for each partition, and ends when it may open no
-   * more.
+   * The partition count for Apache Kafka, which keeps a file open per partition and exits if it
+   * reaches the open file limit.
    */
   private static final int MANY_OF_STOCK = Math.min(MANY, openFiles() * 3 / 4 / 1_000 * 1_000);
 
-  /** {@code zookeeper.session.timeout.ms} and a little. */
+  /** Slightly longer than {@code zookeeper.session.timeout.ms}. */
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(22);
 
   private final Loads loads;
@@ -41,12 +41,12 @@ final class LargeLogs {
     this.loads = loads;
   }
 
-  /** A topic of a thousand partitions, until each has a leader. */
+  /** Measures the time to create a topic of 1,000 partitions, until each has a leader. */
   Row creation() {
     return Row.atMost(
         "creation of 1,000 partitions, s",
-        creationSeconds("stock", Bench::stock),
-        creationSeconds("ours", Bench::ours),
+        creationSeconds("apache", Bench::stock),
+        creationSeconds("castellan", Bench::ours),
         0.2);
   }
 
@@ -60,8 +60,8 @@ final class LargeLogs {
   }
 
   /**
-   * From the start of the processes to their first answers after a kill -9 of the broker, beside
-   * the better of two releases.
+   * Measures the time from process start to the first response after a kill -9 of the broker,
+   * against the better of two Apache Kafka releases.
    */
   Row restart() {
     double older = restartSeconds("3.4.1", Bench::stock);
@@ -69,7 +69,7 @@ final class LargeLogs {
     return Row.atMost(
         "restart after kill -9, " + GIB + " GiB, s " + (older < newer ? "[3.4.1]" : "[4.4.0]"),
         Math.min(older, newer),
-        restartSeconds("ours", Bench::ours),
+        restartSeconds("castellan", Bench::ours),
         0.4);
   }
 
@@ -98,7 +98,10 @@ final class LargeLogs {
     }
   }
 
-  /** Stock's broker refuses to start while its ZooKeeper still has the session of the dead one. */
+  /**
+   * Kills the broker. If ZooKeeper is a separate process, also waits for the broker's session to
+   * expire, because Apache Kafka does not start while its old registration exists.
+   */
   static void kill(Pair servers) {
     servers.kafka().kill();
     if (servers.zooKeeper() != servers.kafka()) {
@@ -106,20 +109,24 @@ final class LargeLogs {
     }
   }
 
-  /** What a broker needs for very many partitions, all of them empty. */
+  /** The startup time and memory of a broker with many empty partitions. */
   private record Needs(double startSeconds, double residentMib, double bytesEach) {}
 
-  /** An orderly restart with very many partitions until all are led, and the memory they take. */
+  /**
+   * Measures a clean restart with many partitions, until all have leaders, and the memory that they
+   * use.
+   */
   List<Row> many() {
-    Needs stock = needs("stock", Bench::stock, MANY_OF_STOCK);
-    Needs ours = needs("ours", Bench::ours, MANY);
+    Needs stock = needs("apache", Bench::stock, MANY_OF_STOCK);
+    Needs ours = needs("castellan", Bench::ours, MANY);
     String partitions =
         String.format("%,d partitions", MANY)
-            + (MANY_OF_STOCK < MANY ? String.format(" (stock: %,d)", MANY_OF_STOCK) : "");
+            + (MANY_OF_STOCK < MANY ? String.format(" (Apache: %,d)", MANY_OF_STOCK) : "");
     return List.of(
-        Row.atMost("start with " + partitions + ", s", stock.startSeconds, ours.startSeconds, 0.4),
+        Row.atMost(
+            "startup with " + partitions + ", s", stock.startSeconds, ours.startSeconds, 0.4),
         Row.atMost("resident memory, " + partitions, stock.residentMib, ours.residentMib, 0.3),
-        Row.stated("heap bytes a partition", stock.bytesEach, ours.bytesEach));
+        Row.stated("heap bytes per partition", stock.bytesEach, ours.bytesEach));
   }
 
   private static int openFiles() {

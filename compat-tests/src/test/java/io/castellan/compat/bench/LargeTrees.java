@@ -18,14 +18,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What is measured on trees of millions, on servers of their own: ZooKeeper alone, with a heap that
- * has room for stock's tree, one server at a time.
+ * Measures a standalone ZooKeeper server with millions of znodes. One server runs at a time, with a
+ * heap large enough for Apache ZooKeeper's data tree.
  */
 final class LargeTrees {
   private static final List<String> HEAP = List.of("-Xmx3g");
   private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(2);
 
-  /** A snapshot of the tree is larger, one of an empty server much smaller. */
+  /** A size between that of an empty server's snapshot and that of the large tree's snapshot. */
   private static final long LARGE_BYTES = 50_000_000;
 
   private static final int NODES = 2_000_000;
@@ -36,7 +36,7 @@ final class LargeTrees {
   private static final int WRITES = 15_000;
   private static final int WATCHES = 1_000_000;
 
-  /** Stock and ours take one after some 3,000 to 6,000 transactions. */
+  /** Makes both servers take a snapshot every 3,000 to 6,000 transactions. */
   private static final String SNAP_COUNT = "snapCount=6000";
 
   private final Loads loads;
@@ -46,20 +46,24 @@ final class LargeTrees {
   }
 
   /**
-   * A tree's needs.
+   * The cost of a large data tree.
    *
-   * @param bytesPerZnode of heap, each with 100 bytes of data
-   * @param restartSeconds from the start of the process to its first answer, from a snapshot
+   * @param bytesPerZnode heap bytes per znode with 100 bytes of data
+   * @param restartSeconds the time from process start to the first response, when loading a
+   *     snapshot
    */
   private record Needs(double bytesPerZnode, double restartSeconds) {}
 
-  /** Two million znodes of 100 bytes: the heap that they take, and a restart with them. */
+  /** Measures heap usage and restart time with two million znodes of 100 bytes. */
   List<Row> tree() {
     Needs stock = needs(false);
     Needs ours = needs(true);
     return List.of(
         Row.atMost(
-            "ZooKeeper, heap bytes per znode of 100", stock.bytesPerZnode, ours.bytesPerZnode, 0.5),
+            "ZooKeeper, heap bytes per 100-byte znode",
+            stock.bytesPerZnode,
+            ours.bytesPerZnode,
+            0.5),
         Row.atMost(
             "ZooKeeper, restart with 2,000,000 znodes, s",
             stock.restartSeconds,
@@ -69,7 +73,7 @@ final class LargeTrees {
 
   private Needs needs(boolean ours) {
     try (Workspace workspace = new Workspace("bench-tree")) {
-      Path directory = workspace.directory(ours ? "ours" : "stock");
+      Path directory = workspace.directory(ours ? "castellan" : "apache");
       int port = Ports.free();
       double bytes;
       try (ServerProcess server = start(ours, directory, port)) {
@@ -77,10 +81,11 @@ final class LargeTrees {
         loads.fillLargeTree(address(port), "/tree", NODES);
         bytes = (double) (LiveHeap.bytes(server) - before) / NODES;
       }
-      // The first start replays the log and writes the snapshot that the others start from.
+      // The first restart replays the transaction log and writes the snapshot that later restarts
+      // load.
       try (ServerProcess server = start(ours, directory, port)) {
         Waiting.until(
-            "a snapshot of the tree by " + server.pid(),
+            "a snapshot of the data tree from process " + server.pid(),
             SNAPSHOT_LIMIT,
             () -> largeSnapshots(directory) > 0);
       }
@@ -94,7 +99,7 @@ final class LargeTrees {
     }
   }
 
-  /** How long writes take while a million znodes are written to snapshots. */
+  /** Measures write latency while the server takes snapshots of a million znodes. */
   Row snapshot() {
     return Row.atMost(
         "ZooKeeper set during snapshots, p99.9 µs",
@@ -105,7 +110,7 @@ final class LargeTrees {
 
   private double writesDuringSnapshots(boolean ours) {
     try (Workspace workspace = new Workspace("bench-snapshot")) {
-      Path directory = workspace.directory(ours ? "ours" : "stock");
+      Path directory = workspace.directory(ours ? "castellan" : "apache");
       int port = Ports.free();
       try (ServerProcess server = start(ours, directory, port, SNAP_COUNT)) {
         loads.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
@@ -113,14 +118,15 @@ final class LargeTrees {
         long before = largeSnapshots(directory);
         String percentiles = loads.timeZnodes(address(port), "set", WRITES, WRITE_RATE, "/timed");
         if (largeSnapshots(directory) == before) {
-          throw new IllegalStateException("no snapshot was written by " + server.pid());
+          throw new IllegalStateException(
+              "No snapshot was taken during the timed writes by process " + server.pid());
         }
         return Double.parseDouble(percentiles.split(" ", -1)[2]);
       }
     }
   }
 
-  /** What a server keeps of a million watches, each on another path. */
+  /** Measures heap usage per watch, with a million watches on distinct paths. */
   Row watches() {
     return Row.atMost(
         "ZooKeeper, heap bytes per watch", bytesPerWatch(false), bytesPerWatch(true), 1);
@@ -129,7 +135,7 @@ final class LargeTrees {
   private static double bytesPerWatch(boolean ours) {
     try (Workspace workspace = new Workspace("bench-watch")) {
       int port = Ports.free();
-      // A runner of its own, since the session lasts as long as its JVM.
+      // Use a dedicated runner, because the session lasts as long as the runner's JVM.
       try (ServerProcess server = start(ours, workspace.directory("server"), port);
           ToolRunner client = ToolRunner.forLoad(StockRelease.ZOOKEEPER_3_9_6)) {
         long before = LiveHeap.bytes(server);
@@ -150,7 +156,10 @@ final class LargeTrees {
     return "127.0.0.1:" + port;
   }
 
-  /** Finished snapshots; both write them under another name or a smaller size until then. */
+  /**
+   * Counts the completed snapshots of the large tree. An incomplete snapshot has a different name
+   * or is still below the size threshold.
+   */
   private static long largeSnapshots(Path directory) {
     try (Stream<Path> files = Files.list(directory.resolve("data").resolve("version-2"))) {
       return files

@@ -6,11 +6,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** What a server keeps on its heap. */
+/** Measures the live heap of a server process. */
 final class LiveHeap {
   private LiveHeap() {}
 
-  /** What a full collection leaves, by the JDK's own tool. */
+  /** Returns the heap bytes that remain after a full GC, as reported by jcmd. */
   static long bytes(ServerProcess server) {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     try {
@@ -22,14 +22,14 @@ final class LiveHeap {
           new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
       String[] total = text.substring(text.lastIndexOf('\n') + 1).strip().split("\\s+", -1);
       if (process.waitFor() != 0 || !total[0].equals("Total")) {
-        throw new IllegalStateException("jcmd: " + text);
+        throw new IllegalStateException("jcmd failed: " + text);
       }
       return Long.parseLong(total[2]);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while jcmd ran", e);
+      throw new IllegalStateException("Interrupted while waiting for jcmd", e);
     }
   }
 }

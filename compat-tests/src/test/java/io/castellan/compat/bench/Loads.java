@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What the servers are loaded with: stock's own tools and clients, Kafka 3.9.2's and ZooKeeper
- * 3.9.6's.
+ * Generates benchmark load with the tools and clients of Apache Kafka 3.9.2 and Apache ZooKeeper
+ * 3.9.6.
  */
 final class Loads implements AutoCloseable {
   static final int RECORD_SIZE = 1024;
@@ -24,12 +24,12 @@ final class Loads implements AutoCloseable {
   private final ToolRunner kafka = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2);
   private final ToolRunner zooKeeper = ToolRunner.forLoad(StockRelease.ZOOKEEPER_3_9_6);
 
-  /** A topic of one partition. */
+  /** Creates a topic with one partition. */
   ToolRun createTopic(Subject subject, String topic) {
     return createTopic(subject, topic, 1);
   }
 
-  /** Makes a topic, and returns the seconds until all of its partitions are led. */
+  /** Creates a topic and returns the seconds until all of its partitions have leaders. */
   double timeCreation(Subject subject, String topic, int partitions) {
     ToolRun run =
         kafka.run(
@@ -40,13 +40,15 @@ final class Loads implements AutoCloseable {
     return Double.parseDouble(Bench.check(run).out().strip());
   }
 
-  /** The seconds from a broker's first answer until so many partitions are led. */
+  /**
+   * Returns the seconds from the broker's first response until the given number of partitions have
+   * leaders.
+   */
   double awaitLeaders(String bootstrap, int partitions) {
     return Double.parseDouble(
         run(kafka, AwaitLeaders.class, bootstrap, Integer.toString(partitions)));
   }
 
-  /** A topic of some partitions. */
   ToolRun createTopic(Subject subject, String topic, int partitions) {
     return createTopic(subject.servers().bootstrap(), topic, partitions);
   }
@@ -64,10 +66,9 @@ final class Loads implements AutoCloseable {
   }
 
   /**
-   * Prints a line that ends the report with records and MB a second.
+   * Runs producer-perf-test, whose last output line reports records and MB per second.
    *
-   * @param acks {@code 1} or {@code all}; with the latter the client is idempotent, as it is unless
-   *     told otherwise
+   * @param acks {@code 1} or {@code all}; with {@code all} the producer is idempotent by default
    */
   ToolRun produce(Subject subject, String topic, int records, int recordSize, String acks) {
     return produce(subject.servers().bootstrap(), topic, records, recordSize, acks);
@@ -78,8 +79,8 @@ final class Loads implements AutoCloseable {
   }
 
   /**
-   * The same with acks=all and the lines of a file as records. Otherwise the tool draws each byte
-   * by lot, which takes it more time than a single broker needs to store it.
+   * Runs producer-perf-test with acks=all, using the lines of a file as records. Without a file the
+   * tool generates every byte randomly, which takes longer than a single broker needs to store it.
    */
   ToolRun produceLines(Subject subject, String topic, int records, Path file) {
     return produce(
@@ -116,7 +117,7 @@ final class Loads implements AutoCloseable {
         "60000");
   }
 
-  /** Prints the 50th, 99th and 99.9th percentile in microseconds. */
+  /** Runs a client that prints the p50, p99 and p99.9 end-to-end latency in microseconds. */
   ToolRun latency(
       String bootstrap, String topic, int rate, int seconds, int warmUpSeconds, String acks) {
     return kafka.run(
@@ -132,12 +133,12 @@ final class Loads implements AutoCloseable {
         false);
   }
 
-  /** Prints operations per second. */
+  /** Runs a ZooKeeper load whose output is the operations per second. */
   ToolRun znodes(Subject subject, String operation, int operations, int rate, String root) {
     return znodes(subject.servers().connect(), operation, operations, rate, root);
   }
 
-  /** The same on several servers, each of which gets some of the sessions. */
+  /** Runs a ZooKeeper load whose sessions are spread over the servers in the connect string. */
   ToolRun znodes(String connect, String operation, int operations, int rate, String root) {
     return zooKeeper.run(
         LoadZnodes.class.getName(),
@@ -146,16 +147,16 @@ final class Loads implements AutoCloseable {
         false);
   }
 
-  /** Makes znodes of 100 bytes. */
+  /** Creates znodes with 100 bytes of data each. */
   void fillLargeTree(String connect, String root, int count) {
     zooKeeper(FillLargeTree.class, connect, root, Integer.toString(count));
   }
 
   /**
-   * Times one operation after another, or each when it is due.
+   * Measures the latency of ZooKeeper operations.
    *
-   * @param rate a second; 0 for one after another
-   * @return the median, the 99th and the 99.9th percentile in microseconds
+   * @param rate operations per second, or 0 to run them back to back
+   * @return the p50, p99 and p99.9 latency in microseconds
    */
   String timeZnodes(String connect, String operation, int count, int rate, String node) {
     return zooKeeper(
@@ -167,7 +168,7 @@ final class Loads implements AutoCloseable {
         node);
   }
 
-  /** Runs a Kafka client of these tests; returns what it has printed. */
+  /** Runs a Kafka client main class from this module and returns its output. */
   String client(Class<?> client, String... arguments) {
     return run(kafka, client, arguments);
   }
@@ -176,11 +177,11 @@ final class Loads implements AutoCloseable {
     return run(zooKeeper, client, arguments);
   }
 
-  /** Runs a client of these tests; returns what it has printed. */
+  /** Runs a client main class from this module and returns its output. */
   static String run(ToolRunner runner, Class<?> client, String... arguments) {
     ToolRun run = runner.run(client.getName(), List.of(arguments), List.of(), false);
     if (run.exitCode() != 0) {
-      throw new IllegalStateException("load failed: " + run);
+      throw new IllegalStateException("Load generator failed: " + run);
     }
     return run.out().strip();
   }

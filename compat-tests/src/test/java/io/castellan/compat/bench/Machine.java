@@ -8,16 +8,21 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a benchmark asks of Linux itself. */
+/**
+ * Linux-specific benchmark helpers: page cache eviction, CPU pinning and {@code /proc} statistics.
+ */
 final class Machine {
-  /** The column of {@code /proc/stat} that tells what the host has kept back (proc_stat(5)). */
+  /** The column of {@code /proc/stat} that holds CPU steal time (proc_stat(5)). */
   private static final int STEAL = 8;
 
   private static final int MS_A_TICK = 10;
 
   private Machine() {}
 
-  /** Takes files out of the system's memory: on the disk first, for only that can go. */
+  /**
+   * Evicts files from the page cache. They are flushed first, because only clean pages can be
+   * evicted.
+   */
   static void forget(List<Path> files) {
     List<String> sync = new ArrayList<>(List.of("sync"));
     files.forEach(file -> sync.add(file.toString()));
@@ -27,12 +32,12 @@ final class Machine {
     }
   }
 
-  /** Gives one process the last of our processors for itself, and some others the rest. */
+  /** Pins one process to the last available CPU, and the other processes to the remaining CPUs. */
   static void setApart(long pid, List<Long> others) {
     BigInteger all =
         new BigInteger(line("/proc/self/status", "Cpus_allowed:")[1].replace(",", ""), 16);
     if (all.bitCount() < 2) {
-      throw new IllegalStateException("processors: 1 (expected: >= 2)");
+      throw new IllegalStateException("CPU pinning needs at least 2 CPUs, but only 1 is available");
     }
     int last = all.bitLength() - 1;
     confine(pid, BigInteger.ZERO.setBit(last));
@@ -43,12 +48,14 @@ final class Machine {
     run(List.of("taskset", "--all-tasks", "--pid", processors.toString(16), Long.toString(pid)));
   }
 
-  /** For how long this machine, if it is a virtual one, has waited for its host since its start. */
+  /**
+   * Returns the CPU steal time since boot: the time that a virtual machine has waited for its host.
+   */
   static long stolenMs() {
     return Long.parseLong(line("/proc/stat", "cpu ")[STEAL]) * MS_A_TICK;
   }
 
-  /** How much a process has had read from disks since its start. */
+  /** Returns the bytes that a process has read from disk since it started. */
   static long bytesFromDisk(long pid) {
     return Long.parseLong(line("/proc/" + pid + "/io", "read_bytes:")[1]);
   }
@@ -74,13 +81,14 @@ final class Machine {
               .start()
               .waitFor();
       if (status != 0) {
-        throw new IllegalStateException(command + ": exit code " + status);
+        throw new IllegalStateException(command + " failed with exit code " + status);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + command.get(0) + " ran", e);
+      throw new IllegalStateException(
+          "Interrupted while waiting for " + command.get(0) + " to exit", e);
     }
   }
 }

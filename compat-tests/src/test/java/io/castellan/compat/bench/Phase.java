@@ -2,68 +2,68 @@ package io.castellan.compat.bench;
 
 import java.util.List;
 
-/** Something that is measured of both. */
+/** The benchmark phases. Each one is measured on both Castellan and the Apache servers. */
 enum Phase {
-  /** From nothing to both protocols' first answers, on empty directories. */
+  /** Measures startup with empty data directories, until both protocols respond. */
   START,
-  /** Resident memory some time after the start, nothing connected. */
+  /** Measures resident memory shortly after startup, with no clients connected. */
   MEMORY,
-  /** Records of 1 KiB from stock's producer-perf-test, acks=1, as fast as it goes. */
+  /** Produces 1 KiB records with producer-perf-test and acks=1, at maximum rate. */
   PRODUCE,
-  /** The same with records of 100 bytes. */
+  /** Produces 100-byte records with producer-perf-test and acks=1, at maximum rate. */
   SMALL,
-  /** Records of 1 KiB with acks=all and idempotence, and how many come through. */
+  /** Measures producer throughput for 1 KiB records with acks=all and idempotence. */
   ACKSALL,
-  /** Records of 1 KiB with stock's consumer-perf-test. */
+  /** Consumes 1 KiB records with consumer-perf-test. */
   CONSUME,
-  /** From a record's due time to its consumption, at 2,000 records a second. */
+  /** Measures end-to-end latency at 2,000 records per second. */
   LATENCY,
-  /** What connections cost that do nothing. */
+  /** Measures the memory used by idle connections. */
   IDLE,
-  /** Records of 1 KiB with acks=all, on three brokers that replicate them. */
+  /** Produces 1 KiB records with acks=all to three replicating brokers. */
   REPLICATE,
-  /** Three brokers with three thousand partitions to which nothing happens: CPU time. */
+  /** Measures the CPU time of three brokers with 3,000 idle partitions. */
   QUIET,
-  /** Three brokers, of which one is killed: how long a producer waits for another leader. */
+  /** Measures how long a producer waits for a new leader when one of three brokers is killed. */
   GAP,
-  /** Ten thousand partitions on three brokers, and changes of those who lead them. */
+  /** Measures controller and leader failover with 10,000 partitions on three brokers. */
   FAILOVER,
-  /** A topic of a thousand partitions is made. */
+  /** Measures the creation of a topic with 1,000 partitions. */
   PARTITIONS,
-  /** The broker is killed with records in 200 partitions, and comes back. */
+  /** Measures the restart of a killed broker that has records in 200 partitions. */
   RESTART,
-  /** Twenty thousand partitions on one broker: a start with them, and the memory. */
+  /** Measures startup time and memory with 20,000 partitions on one broker. */
   MANY,
-  /** Latency at the end of a log that another consumer reads from its beginning, from the disk. */
+  /** Measures latency at the log end while another consumer reads the log from disk. */
   COLD,
-  /** ZooKeeper's getData at an equal rate, then as fast as it goes. */
+  /** Runs ZooKeeper getData at a fixed rate, then at maximum rate. */
   GET,
-  /** ZooKeeper's create at an equal rate, then as fast as it goes. */
+  /** Runs ZooKeeper create at a fixed rate, then at maximum rate. */
   CREATE,
-  /** ZooKeeper's setData at an equal rate. */
+  /** Runs ZooKeeper setData at a fixed rate. */
   SET,
-  /** One getData after another: the median. */
+  /** Measures the median latency of sequential getData requests. */
   ALONE,
-  /** Writes while a million znodes go to snapshots: the 99.9th percentile. Takes minutes. */
+  /** Measures p99.9 write latency during snapshots of a million znodes. Takes minutes. */
   SNAPSHOT,
-  /** Two million znodes: the heap that they take, and a restart with them. Takes minutes. */
+  /** Measures heap usage and restart time with two million znodes. Takes minutes. */
   TREE,
-  /** A million watches of one session, each on another path: the heap that they take. */
+  /** Measures the heap used by one session's million watches on distinct paths. */
   WATCH,
-  /** Consumers commit offsets: CPU time of the server. */
+  /** Measures the server CPU time of offset commits. */
   COMMITS,
-  /** One producer's transactions of a hundred records. */
+  /** Measures one producer's rate of 100-record transactions. */
   TRANSACTIONS,
-  /** The 300 members of a classic group join again. */
+  /** Measures rebalances of a classic group with 300 members. */
   REBALANCE,
-  /** A restart of a broker that keeps a million offsets of groups. */
+  /** Measures the restart of a broker that stores a million committed offsets. */
   OFFSETS,
-  /** Three ZooKeeper servers: writes and reads a second, CPU time, and the 99.9th percentile. */
+  /** Measures throughput, CPU time and p99.9 latency of a three-server ZooKeeper ensemble. */
   ENSEMBLE,
-  /** Three ZooKeeper servers: the time to a new leader when the old one is killed. */
+  /** Measures the time to elect a new leader in a three-server ZooKeeper ensemble. */
   ELECTION;
 
-  /** Whether it is measured of a running broker, by turns with two releases of stock's. */
+  /** Returns whether this phase measures one running broker against two Apache Kafka releases. */
   boolean isOfBroker() {
     return switch (this) {
       case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> true;
@@ -95,7 +95,10 @@ enum Phase {
     };
   }
 
-  /** Whether it is measured on one pair of servers, with others like it. */
+  /**
+   * Returns whether this phase runs on servers that it shares with the other ZooKeeper and memory
+   * phases.
+   */
   boolean isOfBothSides() {
     return switch (this) {
       case MEMORY, GET, CREATE, SET, ALONE -> true;
@@ -106,12 +109,14 @@ enum Phase {
     };
   }
 
-  /** Whether the coordinators of a running broker are measured, beside 3.4.1's. */
+  /**
+   * Returns whether this phase measures a running broker's coordinators against Apache Kafka 3.4.1.
+   */
   boolean isOfCoordinators() {
     return this == COMMITS || this == TRANSACTIONS || this == REBALANCE;
   }
 
-  /** All of them, in the order in which they disturb each other least. */
+  /** Returns all phases, in the order in which they interfere least with each other. */
   static List<Phase> all() {
     return List.of(values());
   }

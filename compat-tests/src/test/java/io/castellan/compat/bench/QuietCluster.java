@@ -4,12 +4,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Three brokers that have thousands of partitions among them, to which nothing happens. */
+/** Measures the CPU usage of three brokers that host thousands of idle partitions. */
 final class QuietCluster {
   private static final int TOPICS = 10;
   private static final int PARTITIONS = 3_000;
 
-  /** Until all have taken their parts and what that has left to do is done. */
+  /**
+   * The time allowed for all replicas to take their roles and for the resulting background work to
+   * finish.
+   */
   private static final Duration SETTLING = Duration.ofSeconds(90);
 
   private static final Duration MEASURED = Duration.ofSeconds(30);
@@ -23,7 +26,7 @@ final class QuietCluster {
 
   Row run() {
     return Row.atMost(
-        String.format(Locale.ROOT, "%,d quiet partitions, 3 replicas, CPU ms/s", PARTITIONS),
+        String.format(Locale.ROOT, "%,d idle partitions, 3 replicas, CPU ms/s", PARTITIONS),
         cpuMillisPerSecond(true),
         cpuMillisPerSecond(false),
         0.25);

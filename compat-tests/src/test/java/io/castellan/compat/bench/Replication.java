@@ -5,13 +5,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Three brokers that replicate everything, written to with acks=all. */
+/** Measures producing with acks=all to three brokers with a replication factor of 3. */
 final class Replication {
   private static final int PARTITIONS = 3;
   private static final int WARM_UP_RECORDS = 200_000;
   private static final int RECORDS = 300_000;
 
-  /** Compilers take the time of three brokers at once for the first few. */
+  /** JIT compilation in all three brokers affects the first few rounds. */
   private static final int ROUNDS = 5;
 
   private static final Duration REST = Duration.ofSeconds(8);
@@ -19,9 +19,9 @@ final class Replication {
       List.of("default.replication.factor=3", "min.insync.replicas=2");
 
   /**
-   * What was measured of one cluster: of work the best of some rounds.
+   * The results for one cluster. CPU cost and throughput are the best of several rounds.
    *
-   * @param atRestMib resident memory before anybody came
+   * @param atRestMib resident memory before any client connected
    */
   private record Measured(
       double atRestMib, double cpuSecondsPerGb, double megabytesPerSecond, EndToEnd.Tail latency) {}
@@ -35,8 +35,7 @@ final class Replication {
   void run(Consumer<Row> rows) {
     Measured stock = measure(true);
     Measured ours = measure(false);
-    rows.accept(
-        Row.atMost("memory at rest of 3 brokers, MiB", stock.atRestMib, ours.atRestMib, 0.25));
+    rows.accept(Row.atMost("idle memory of 3 brokers, MiB", stock.atRestMib, ours.atRestMib, 0.25));
     rows.accept(
         Row.atMost(
             "produce acks=all, 3 replicas, CPU s/GB",

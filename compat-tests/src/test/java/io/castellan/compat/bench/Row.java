@@ -3,27 +3,28 @@ package io.castellan.compat.bench;
 import java.util.Locale;
 
 /**
- * A line of the table.
+ * One row of the benchmark's result table.
  *
- * @param what is measured, with its unit
- * @param stock its value for the stock pair
- * @param ours its value for ours
- * @param goal what should be reached; not a number where the figures are only stated
- * @param bound what the goal bounds
+ * @param what the measurement's name and unit
+ * @param stock the value for the Apache servers
+ * @param ours the value for Castellan
+ * @param goal the target, or NaN if the row is only informational
+ * @param bound how the goal is evaluated
  */
 record Row(String what, double stock, double ours, double goal, Bound bound) {
-  /** What a goal says. */
+  /** Determines how a result is compared with its goal. */
   enum Bound {
-    /** Ours ÷ stock is not larger. */
+    /** The ratio Castellan / Apache must not exceed the goal. */
     RATIO_AT_MOST,
-    /** Ours ÷ stock is not smaller. */
+    /** The ratio Castellan / Apache must be at least the goal. */
     RATIO_AT_LEAST,
-    /** Ours is not larger, whatever stock's is. */
+    /** Castellan's value must not exceed the goal, regardless of Apache's value. */
     OURS_AT_MOST
   }
 
   static final String HEADER =
-      String.format(Locale.ROOT, "%-44s %12s %12s %8s   %s", "", "stock", "ours", "ratio", "goal");
+      String.format(
+          Locale.ROOT, "%-44s %12s %12s %8s   %s", "", "Apache", "Castellan", "ratio", "goal");
 
   static Row atMost(String what, double stock, double ours, double goal) {
     return new Row(what, stock, ours, goal, Bound.RATIO_AT_MOST);
@@ -68,13 +69,13 @@ record Row(String what, double stock, double ours, double goal, Bound bound) {
         switch (bound) {
           case RATIO_AT_MOST -> "<=";
           case RATIO_AT_LEAST -> ">=";
-          case OURS_AT_MOST -> "ours <=";
+          case OURS_AT_MOST -> "Castellan <=";
         },
         goal,
         isMet() ? "met" : "MISSED");
   }
 
-  /** Three significant digits, and no fraction on large figures. */
+  /** Formats a value with three significant digits, or as an integer if it is 100 or more. */
   private static String figure(double value) {
     int decimals = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
     return String.format(Locale.ROOT, "%,." + decimals + "f", value);

@@ -13,21 +13,25 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What groups have committed, and how much later their coordinators answer after a restart because
- * of it, in stock 3.4.1 and in ours: a million offsets, and millions of commits of a few offsets.
+ * Measures how long the group coordinator takes to load committed offsets after a restart, in
+ * Castellan and Apache Kafka 3.4.1. The two cases are a million distinct offsets, and millions of
+ * commits to a few offsets.
  */
 final class StoredOffsets {
   private static final int RESTARTS = 3;
   private static final int PARTITIONS = 1_000;
   private static final int GROUPS = 1_000;
 
-  /** How often one group commits before the kill, each partition's offset counted. */
+  /** The number of partition offsets that one group commits before the broker is killed. */
   private static final int COMMITS = Integer.getInteger("castellan.bench.commits", 2_000_000);
 
-  /** The log cleaner has not got to them yet, or the figure would be a matter of when it did. */
+  /** Disables the log cleaner, so that the result does not depend on when it last ran. */
   private static final List<String> UNCLEANED = List.of("log.cleaner.enable=false");
 
-  /** Ours notes what it keeps a minute after it has grown: no commits are that quick in earnest. */
+  /**
+   * Allows for Castellan's checkpoint of coordinator state, which is written a minute after the
+   * state has grown. Real commits would not accumulate this quickly.
+   */
   private static final Duration REST = Duration.ofSeconds(90);
 
   private final Loads loads;
@@ -37,20 +41,22 @@ final class StoredOffsets {
   }
 
   /**
-   * What the same groups cost with one offset each does not count: the start, and the questions.
+   * Runs both cases. The time for the same groups with minimal offsets is subtracted, to exclude
+   * startup and the offset requests themselves.
    */
   void run(Consumer<Row> rows) {
     rows.accept(
         Row.atMost(
-            "load of 1,000,000 offsets, s",
-            loadSeconds("stock", Bench::stock),
-            loadSeconds("ours", Bench::ours),
+            "loading 1,000,000 offsets, s",
+            loadSeconds("apache", Bench::stock),
+            loadSeconds("castellan", Bench::ours),
             0.2));
     rows.accept(
         Row.atMost(
-            String.format(Locale.ROOT, "load after kill -9, %,d commits, s", COMMITS),
-            killedSeconds("stock", StoredOffsets::stock),
-            killedSeconds("ours", directory -> Pair.castellan(directory, UNCLEANED, List.of())),
+            String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
+            killedSeconds("apache", StoredOffsets::stock),
+            killedSeconds(
+                "castellan", directory -> Pair.castellan(directory, UNCLEANED, List.of())),
             0.2));
   }
 
@@ -103,9 +109,9 @@ final class StoredOffsets {
   }
 
   /**
-   * From the start of the processes until every group is told an offset of its own.
+   * Returns the time from process start until every group can fetch a committed offset.
    *
-   * @param end how the servers end if not in an orderly way
+   * @param end kills the servers after each start, or does nothing for a clean shutdown
    */
   private double restartSeconds(
       Path directory, Function<Path, Pair> start, int groups, Consumer<Pair> end) {

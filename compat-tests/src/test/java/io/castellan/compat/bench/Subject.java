@@ -8,25 +8,25 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * One of the two that are compared, running.
+ * A running system under test: Castellan or the Apache servers.
  *
- * @param name for the reports of progress
- * @param servers its processes: two, or twice the same one
+ * @param name the name used in progress output
+ * @param servers the ZooKeeper and Kafka processes, which may be the same process
  */
 record Subject(String name, Pair servers) {
 
-  /** CPU seconds that all of its processes used while {@code load} ran. */
+  /** Returns the CPU seconds that the server processes used while {@code load} ran. */
   double cpuSeconds(Supplier<ToolRun> load) {
     return cpuSecondsOf(
         () -> {
           ToolRun run = load.get();
           if (run.exitCode() != 0) {
-            throw new IllegalStateException("load on " + name + " failed: " + run);
+            throw new IllegalStateException("Load against " + name + " failed: " + run);
           }
         });
   }
 
-  /** The same of a load that fails by an exception. */
+  /** Returns the CPU seconds used during a load that reports failure by throwing. */
   double cpuSecondsOf(Runnable load) {
     Duration before = cpu();
     load.run();
@@ -37,7 +37,7 @@ record Subject(String name, Pair servers) {
     return processes().map(p -> p.usage().cpu()).reduce(Duration.ZERO, Duration::plus);
   }
 
-  /** Resident memory of all of its processes. */
+  /** Returns the total resident memory of the server processes. */
   double residentMib() {
     return processes().mapToLong(p -> p.usage().residentBytes()).sum() / 1048576.0;
   }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** An ensemble of three servers, all of stock's or all of ours. */
+/** A three-server ensemble of either Apache ZooKeeper or Castellan servers. */
 final class ThreeServers implements AutoCloseable {
   private static final int COUNT = 3;
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -41,7 +41,7 @@ final class ThreeServers implements AutoCloseable {
     startAll(further);
   }
 
-  /** Starts all at once, since none answers before two are up. */
+  /** Starts all servers in parallel, because none responds until a quorum is up. */
   private void startAll(String... further) {
     CompletableFuture.allOf(
             IntStream.range(0, COUNT)
@@ -69,7 +69,7 @@ final class ThreeServers implements AutoCloseable {
             : CastellanProcess.zooKeeper(directory, port, all, List.of());
   }
 
-  /** Stops all, and starts them on what they have, with further lines in their files. */
+  /** Kills all servers and restarts them on their existing data, with additional zoo.cfg lines. */
   void restart(String... further) {
     for (ServerProcess server : servers) {
       server.kill();
@@ -77,13 +77,13 @@ final class ThreeServers implements AutoCloseable {
     startAll(further);
   }
 
-  /** The index of the server that leads, once all are with it. */
+  /** Waits for one leader and two followers, and returns the leader's index. */
   private int leader() {
     Waiting.until("a leader and two followers", LIMIT, () -> modes().equals(List.of(1, 2)));
     return IntStream.range(0, COUNT).filter(i -> leads(i)).findFirst().orElseThrow();
   }
 
-  /** How many lead, and how many follow. */
+  /** Returns the number of leaders and the number of followers. */
   private List<Integer> modes() {
     int leaders = 0;
     int followers = 0;
@@ -107,7 +107,7 @@ final class ThreeServers implements AutoCloseable {
     }
   }
 
-  /** The addresses of all for clients, those of the followers first. */
+  /** Returns a connect string with all servers, followers first. */
   String connect() {
     int leader = leader();
     return IntStream.rangeClosed(1, COUNT)
@@ -116,12 +116,12 @@ final class ThreeServers implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** The address of a follower. */
+  /** Returns the client address of one follower. */
   String follower() {
     return connect().split(",", -1)[0];
   }
 
-  /** CPU time of all three. */
+  /** Returns the total CPU time of the three servers. */
   Duration cpu() {
     Duration all = Duration.ZERO;
     for (ServerProcess server : servers) {
@@ -131,8 +131,8 @@ final class ThreeServers implements AutoCloseable {
   }
 
   /**
-   * Kills the leader after a write, and starts it again when another one leads; how long that took,
-   * in ms.
+   * Performs a write, kills the leader, and restarts it once another server leads. Returns the
+   * election time in milliseconds.
    */
   double replaceLeader() {
     int killed = leader();
@@ -142,7 +142,7 @@ final class ThreeServers implements AutoCloseable {
     servers[killed].kill();
     long begun = System.nanoTime();
     Waiting.until(
-        "another leader",
+        "a new leader to be elected",
         LIMIT,
         () -> IntStream.range(0, COUNT).anyMatch(i -> i != killed && leads(i)));
     double tookMs = (System.nanoTime() - begun) / 1e6;
@@ -153,7 +153,7 @@ final class ThreeServers implements AutoCloseable {
   @Override
   public void close() {
     for (ServerProcess server : servers) {
-      server.kill(); // in turn each would look for a leader
+      server.kill(); // stopping them gracefully one by one would trigger elections
     }
   }
 }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Three brokers, all of stock 3.4.1 or all of ours, on a ZooKeeper of ours. One kind after the
- * other is measured, since six would not leave each other the machine.
+ * A three-broker cluster of either Apache Kafka 3.4.1 or Castellan, using a Castellan ZooKeeper
+ * server. Only one cluster runs at a time, because six brokers would compete for the machine.
  */
 final class Trio implements AutoCloseable {
   private static final int BROKERS = 3;
@@ -29,9 +29,9 @@ final class Trio implements AutoCloseable {
   private final List<ServerProcess> brokers = new ArrayList<>();
 
   /**
-   * Starts them, the first of which is the controller.
+   * Starts the cluster. Broker 0 starts first and becomes the controller.
    *
-   * @param lines of every server.properties
+   * @param lines additional server.properties lines for every broker
    */
   Trio(boolean stock, String name, List<String> lines) {
     this.stock = stock;
@@ -73,21 +73,23 @@ final class Trio implements AutoCloseable {
     return ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
   }
 
-  /** What all brokers have used so far. */
+  /** Returns the total CPU time that the brokers have used. */
   Duration cpu() {
     return brokers.stream()
         .map(broker -> broker.usage().cpu())
         .reduce(Duration.ZERO, Duration::plus);
   }
 
-  /** Of all brokers; what they share, such as the code of the JVM, counts once. */
+  /**
+   * Returns the brokers' total resident memory, counting shared pages such as the JVM's code once.
+   */
   double residentMib() {
     return brokers.stream().mapToLong(ServerProcess::proportionalBytes).sum() / 1048576.0;
   }
 
   @Override
   public void close() {
-    brokers.forEach(ServerProcess::kill); // an orderly end of so many partitions takes its time
+    brokers.forEach(ServerProcess::kill); // a clean shutdown with many partitions is slow
     zooKeeper.close();
     workspace.close();
   }

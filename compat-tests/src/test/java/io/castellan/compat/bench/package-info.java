@@ -1,17 +1,16 @@
 /**
- * The side-by-side benchmark: a stock pair (ZooKeeper 3.9.6, Kafka 3.4.1, with the JVM options of
- * their own scripts) and ours, measured by turns in one run on one machine, and reported as ratios.
- * The broker by itself is measured against Kafka 4.4.0 in KRaft mode as well, and compared with
- * whichever of the two does better.
+ * The side-by-side benchmark. It alternates between Castellan and Apache ZooKeeper 3.9.6 with
+ * Apache Kafka 3.4.1, started with their scripts' JVM options, in one run on one machine, and
+ * reports ratios. Single-broker phases also measure Kafka 4.4.0 in KRaft mode and compare Castellan
+ * with the better of the two releases.
  *
- * <p>A ratio of two runs on the same machine in the same minutes says something where an absolute
- * figure does not. Of all figures the server's CPU time per unit of work is the steadiest: it
- * hardly depends on what else the machine does, nor on the load generator, which shares the
- * processors. The load comes from stock's own tools and clients.
+ * <p>Ratios from the same machine at the same time are meaningful where absolute figures are not.
+ * Server CPU time per unit of work is the most stable measure, because it depends little on other
+ * activity or on the load generator, which shares the CPUs. The load comes from Apache's own tools
+ * and clients.
  *
- * <p>What looks wrong and is right: the CPU time of a load is taken over all of it, its first
- * seconds included, and divided by all of its work, since a server that needs long to warm up costs
- * that time. Before each load there is a shorter one that is not counted, for both alike.
+ * <p>CPU time is deliberately measured over the whole load, including its first seconds, because a
+ * slow warm-up is a real cost. Each load is preceded by a shorter, unmeasured one on both sides.
  */
 @NullMarked
 package io.castellan.compat.bench;

@@ -12,8 +12,8 @@ import org.apache.curator.framework.recipes.cache.PathChildrenCache;
 import org.apache.curator.framework.recipes.cache.TreeCache;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
 
-/** Copies of a part of the tree that follow it: on one-time watches and on persistent ones. */
-// The three caches of old are what applications in the field still have.
+/** Exercises Curator's cache recipes, which use both one-time and persistent watches. */
+// Existing applications still use the three deprecated caches.
 @SuppressWarnings("deprecation")
 final class Caches implements Recipes.Kind {
   private static final byte[] DATA = {1};
@@ -45,7 +45,8 @@ final class Caches implements Recipes.Kind {
                   .build());
       cache.start();
       initialized.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS);
-      // One after the other: what changes while the cache reads it changes unseen.
+      // Wait for each event before the next change, because the cache can miss a change that
+      // happens while it is reading.
       other.create().forPath(path, DATA);
       tells(seen, "created " + path);
       other.create().forPath(path + "/a", DATA);
@@ -59,7 +60,7 @@ final class Caches implements Recipes.Kind {
 
   private static void tells(BlockingQueue<String> seen, String event) throws Exception {
     String told = Recipes.next(seen);
-    Recipes.check("a cache is told: " + told, told.equals(event));
+    Recipes.check("CuratorCache reports the expected event: " + told, told.equals(event));
   }
 
   private static void children(CuratorFramework one, CuratorFramework other, String path)
@@ -68,12 +69,15 @@ final class Caches implements Recipes.Kind {
     try (PathChildrenCache cache = new PathChildrenCache(one, path, true)) {
       cache.start(PathChildrenCache.StartMode.BUILD_INITIAL_CACHE);
       other.create().forPath(path + "/a", DATA);
-      Recipes.await("a child appears", () -> cache.getCurrentData(path + "/a") != null);
+      Recipes.await(
+          "PathChildrenCache sees a new child", () -> cache.getCurrentData(path + "/a") != null);
       other.setData().forPath(path + "/a", CHANGED);
       Recipes.await(
-          "a child's data follows", () -> cache.getCurrentData(path + "/a").getData().length == 2);
+          "PathChildrenCache sees a child's data change",
+          () -> cache.getCurrentData(path + "/a").getData().length == 2);
       other.delete().forPath(path + "/a");
-      Recipes.await("a child goes", () -> cache.getCurrentData().isEmpty());
+      Recipes.await(
+          "PathChildrenCache sees a child's deletion", () -> cache.getCurrentData().isEmpty());
     }
   }
 
@@ -82,9 +86,9 @@ final class Caches implements Recipes.Kind {
     try (NodeCache cache = new NodeCache(one, path)) {
       cache.start(true);
       other.create().forPath(path, DATA);
-      Recipes.await("a node appears", () -> cache.getCurrentData() != null);
+      Recipes.await("NodeCache sees the znode's creation", () -> cache.getCurrentData() != null);
       other.delete().forPath(path);
-      Recipes.await("a node goes", () -> cache.getCurrentData() == null);
+      Recipes.await("NodeCache sees the znode's deletion", () -> cache.getCurrentData() == null);
     }
   }
 
@@ -93,9 +97,11 @@ final class Caches implements Recipes.Kind {
     try (TreeCache cache = new TreeCache(one, path)) {
       cache.start();
       other.create().creatingParentsIfNeeded().forPath(path + "/a/b/c", DATA);
-      Recipes.await("a tree grows", () -> cache.getCurrentData(path + "/a/b/c") != null);
+      Recipes.await(
+          "TreeCache sees a new descendant", () -> cache.getCurrentData(path + "/a/b/c") != null);
       other.delete().deletingChildrenIfNeeded().forPath(path + "/a");
-      Recipes.await("a tree shrinks", () -> cache.getCurrentData(path + "/a") == null);
+      Recipes.await(
+          "TreeCache sees a subtree's deletion", () -> cache.getCurrentData(path + "/a") == null);
     }
   }
 
@@ -107,13 +113,20 @@ final class Caches implements Recipes.Kind {
       watcher.getResetListenable().addListener(set::countDown);
       watcher.getListenable().addListener(event -> seen.add(event.getType() + event.getPath()));
       watcher.start();
-      Recipes.check("a watch is set", set.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
+      Recipes.check(
+          "PersistentWatcher sets its watch", set.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
       other.create().forPath(path, DATA);
       other.create().forPath(path + "/deep", DATA);
       other.delete().forPath(path + "/deep");
-      Recipes.check("created", Recipes.next(seen).equals("NodeCreated" + path));
-      Recipes.check("created beneath", Recipes.next(seen).equals("NodeCreated" + path + "/deep"));
-      Recipes.check("deleted beneath", Recipes.next(seen).equals("NodeDeleted" + path + "/deep"));
+      Recipes.check(
+          "PersistentWatcher sees the znode's creation",
+          Recipes.next(seen).equals("NodeCreated" + path));
+      Recipes.check(
+          "PersistentWatcher sees a child's creation",
+          Recipes.next(seen).equals("NodeCreated" + path + "/deep"));
+      Recipes.check(
+          "PersistentWatcher sees a child's deletion",
+          Recipes.next(seen).equals("NodeDeleted" + path + "/deep"));
     }
   }
 }

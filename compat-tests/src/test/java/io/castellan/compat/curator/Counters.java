@@ -13,7 +13,7 @@ import org.apache.curator.framework.recipes.shared.SharedValue;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryNTimes;
 
-/** Numbers and values that several change. */
+/** Exercises Curator's shared count, shared value and distributed atomic number recipes. */
 final class Counters implements Recipes.Kind {
   private static final int ADDITIONS = 25;
 
@@ -32,12 +32,14 @@ final class Counters implements Recipes.Kind {
       mine.start();
       yours.addListener(new Listener(seen));
       yours.start();
-      Recipes.check("a count begins as its seed", yours.getCount() == 7);
+      Recipes.check("SharedCount starts at its seed value", yours.getCount() == 7);
       mine.setCount(8);
-      Recipes.check("a listener is told", Recipes.next(seen) == 8);
-      Recipes.await("the count is shared", () -> yours.getCount() == 8);
-      Recipes.check("a count is tried", yours.trySetCount(yours.getVersionedValue(), 9));
-      Recipes.await("what was tried is seen", () -> mine.getCount() == 9);
+      Recipes.check("SharedCount notifies its listener", Recipes.next(seen) == 8);
+      Recipes.await("the second client sees the new count", () -> yours.getCount() == 8);
+      Recipes.check(
+          "trySetCount succeeds with the current version",
+          yours.trySetCount(yours.getVersionedValue(), 9));
+      Recipes.await("the first client sees the result of trySetCount", () -> mine.getCount() == 9);
     }
   }
 
@@ -49,8 +51,10 @@ final class Counters implements Recipes.Kind {
       yours.start();
       var old = yours.getVersionedValue();
       mine.setValue("new".getBytes(StandardCharsets.UTF_8));
-      Recipes.await("a value is shared", () -> yours.getValue().length == 3);
-      Recipes.check("an old version changes nothing", !yours.trySetValue(old, new byte[] {2}));
+      Recipes.await(
+          "the second client sees the new SharedValue", () -> yours.getValue().length == 3);
+      Recipes.check(
+          "trySetValue fails with a stale version", !yours.trySetValue(old, new byte[] {2}));
     }
   }
 
@@ -71,16 +75,19 @@ final class Counters implements Recipes.Kind {
       add(yours);
     }
     adding.join();
-    Recipes.check("no addition is lost", mine.get().postValue() == 2 * ADDITIONS);
+    Recipes.check("no concurrent increment is lost", mine.get().postValue() == 2 * ADDITIONS);
     DistributedAtomicInteger small = new DistributedAtomicInteger(one, path + "-int", retries);
-    Recipes.check("an integer is initialised once", small.initialize(3) && !small.initialize(4));
-    Recipes.check("an integer is compared and set", small.compareAndSet(3, 5).succeeded());
+    Recipes.check(
+        "DistributedAtomicInteger is initialized only once",
+        small.initialize(3) && !small.initialize(4));
+    Recipes.check(
+        "compareAndSet succeeds with the current value", small.compareAndSet(3, 5).succeeded());
   }
 
   private static void add(DistributedAtomicLong number) {
     try {
       if (!number.increment().succeeded()) {
-        throw new IllegalStateException("an increment was given up");
+        throw new IllegalStateException("Increment failed after all retries");
       }
     } catch (Exception e) {
       throw new IllegalStateException(e);

@@ -7,7 +7,7 @@ import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.ServiceProvider;
 
-/** Services that register and are found. */
+/** Exercises Curator's service discovery recipe. */
 final class Discovery implements Recipes.Kind {
   private static final String NAME = "greeter";
 
@@ -23,13 +23,18 @@ final class Discovery implements Recipes.Kind {
       cache.start();
       provider.start();
       yours.start();
-      Recipes.await("both are found", () -> mine.queryForInstances(NAME).size() == 2);
-      Recipes.await("both are cached", () -> cache.getInstances().size() == 2);
-      Recipes.await("both are provided", () -> provider.getAllInstances().size() == 2);
-      Recipes.check("names are listed", mine.queryForNames().contains(NAME));
+      Recipes.await(
+          "a query returns both service instances", () -> mine.queryForInstances(NAME).size() == 2);
+      Recipes.await("ServiceCache contains both instances", () -> cache.getInstances().size() == 2);
+      Recipes.await(
+          "ServiceProvider returns both instances", () -> provider.getAllInstances().size() == 2);
+      Recipes.check("the service name is listed", mine.queryForNames().contains(NAME));
       yours.unregisterService(second);
-      Recipes.await("one is left", () -> cache.getInstances().size() == 1);
-      Recipes.check("the first", mine.queryForInstance(NAME, first.getId()) != null);
+      Recipes.await(
+          "ServiceCache drops the unregistered instance", () -> cache.getInstances().size() == 1);
+      Recipes.check(
+          "the first instance is still registered",
+          mine.queryForInstance(NAME, first.getId()) != null);
     }
   }
 

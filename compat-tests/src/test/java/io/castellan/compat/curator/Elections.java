@@ -8,7 +8,7 @@ import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.framework.recipes.leader.LeaderSelector;
 import org.apache.curator.framework.recipes.leader.LeaderSelectorListenerAdapter;
 
-/** One leader at a time: the latch that is held, and the selector that takes turns. */
+/** Exercises Curator's LeaderLatch and LeaderSelector recipes. */
 final class Elections implements Recipes.Kind {
   @Override
   public void run(CuratorFramework one, CuratorFramework other, String root) throws Exception {
@@ -21,13 +21,18 @@ final class Elections implements Recipes.Kind {
     LeaderLatch first = new LeaderLatch(one, path, "first");
     try (LeaderLatch second = new LeaderLatch(other, path, "second")) {
       first.start();
-      Recipes.check("the first leads", first.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
+      Recipes.check(
+          "the first latch acquires leadership",
+          first.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
       second.start();
-      Recipes.await("both take part", () -> second.getParticipants().size() == 2);
-      Recipes.check("the second does not lead", !second.hasLeadership());
-      Recipes.check("the leader is known", second.getLeader().getId().equals("first"));
+      Recipes.await("both latches are participants", () -> second.getParticipants().size() == 2);
+      Recipes.check("the second latch is not the leader", !second.hasLeadership());
+      Recipes.check(
+          "the second latch sees the first as leader", second.getLeader().getId().equals("first"));
       first.close(LeaderLatch.CloseMode.NOTIFY_LEADER);
-      Recipes.check("the second leads", second.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
+      Recipes.check(
+          "the second latch acquires leadership after the first closes",
+          second.await(Recipes.WAIT_SECONDS, TimeUnit.SECONDS));
     }
   }
 
@@ -43,12 +48,12 @@ final class Elections implements Recipes.Kind {
       second.autoRequeue();
       first.start();
       second.start();
-      Recipes.await("both have had their turn", () -> led.size() == 2);
+      Recipes.await("both selectors have been leader", () -> led.size() == 2);
     }
-    Recipes.check("never two at once", !turns.overlapped);
+    Recipes.check("the selectors never lead at the same time", !turns.overlapped);
   }
 
-  /** Leads for a moment, and sees whether another does. */
+  /** Holds leadership briefly and records whether two clients ever hold it at once. */
   private static final class Turns extends LeaderSelectorListenerAdapter {
     private final Set<String> led;
     private volatile int leaders;

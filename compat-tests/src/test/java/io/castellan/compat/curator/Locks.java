@@ -14,7 +14,7 @@ import org.apache.curator.framework.recipes.locks.InterProcessSemaphoreMutex;
 import org.apache.curator.framework.recipes.locks.InterProcessSemaphoreV2;
 import org.apache.curator.framework.recipes.locks.Lease;
 
-/** Everything that one holds and another waits for. */
+/** Exercises Curator's mutex, read-write lock and semaphore recipes. */
 final class Locks implements Recipes.Kind {
   private static final int ROUNDS = 10;
   private int unguarded;
@@ -44,10 +44,10 @@ final class Locks implements Recipes.Kind {
 
   private static void exclusive(String name, InterProcessLock mine, InterProcessLock yours)
       throws Exception {
-    Recipes.check(name + " is had", canHave(mine));
-    Recipes.check(name + " is had by one", !canHave(yours));
+    Recipes.check(name + " is acquired by the first client", canHave(mine));
+    Recipes.check(name + " cannot be acquired while it is held", !canHave(yours));
     mine.release();
-    Recipes.check(name + " is passed on", canHave(yours));
+    Recipes.check(name + " is acquired by the second client after release", canHave(yours));
     yours.release();
   }
 
@@ -55,14 +55,14 @@ final class Locks implements Recipes.Kind {
       throws Exception {
     InterProcessReadWriteLock mine = new InterProcessReadWriteLock(one, path);
     InterProcessReadWriteLock yours = new InterProcessReadWriteLock(other, path);
-    Recipes.check("one reads", canHave(mine.readLock()));
-    Recipes.check("two read", canHave(yours.readLock()));
+    Recipes.check("the first client acquires the read lock", canHave(mine.readLock()));
+    Recipes.check("the second client shares the read lock", canHave(yours.readLock()));
     mine.readLock().release();
-    Recipes.check("a reader keeps writers out", !canHave(mine.writeLock()));
+    Recipes.check("a read lock blocks writers", !canHave(mine.writeLock()));
     yours.readLock().release();
-    Recipes.check("one writes", canHave(mine.writeLock()));
-    Recipes.check("a writer keeps readers out", !canHave(yours.readLock()));
-    Recipes.check("a writer may read", canHave(mine.readLock()));
+    Recipes.check("the write lock is acquired once readers release", canHave(mine.writeLock()));
+    Recipes.check("a write lock blocks other readers", !canHave(yours.readLock()));
+    Recipes.check("the write lock holder can also acquire the read lock", canHave(mine.readLock()));
     mine.readLock().release();
     mine.writeLock().release();
   }
@@ -73,13 +73,19 @@ final class Locks implements Recipes.Kind {
     InterProcessSemaphoreV2 yours = new InterProcessSemaphoreV2(other, path, 2);
     Lease first = mine.acquire();
     Lease second = yours.acquire();
-    Recipes.check("two leases and no third", mine.acquire(200, TimeUnit.MILLISECONDS) == null);
+    Recipes.check(
+        "a semaphore with two leases denies a third",
+        mine.acquire(200, TimeUnit.MILLISECONDS) == null);
     mine.returnLease(first);
-    Recipes.check("a lease is free again", mine.acquire(5, TimeUnit.SECONDS) != null);
+    Recipes.check(
+        "a returned lease can be acquired again", mine.acquire(5, TimeUnit.SECONDS) != null);
     yours.returnLease(second);
   }
 
-  /** Counts in a plain field, which is right only as long as the lock is. */
+  /**
+   * Increments an unsynchronized counter from several threads. The total is correct only if the
+   * lock is exclusive.
+   */
   private void contention(CuratorFramework one, CuratorFramework other, String path)
       throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
@@ -93,13 +99,14 @@ final class Locks implements Recipes.Kind {
       for (var counted : threads.invokeAll(all)) {
         counted.get(60, TimeUnit.SECONDS);
       }
-      Recipes.check("nobody was inside with another", unguarded == all.size() * ROUNDS);
+      Recipes.check("no increment under the mutex is lost", unguarded == all.size() * ROUNDS);
     } finally {
       threads.shutdownNow();
     }
   }
 
-  @SuppressWarnings("NonAtomicOperationOnVolatileField") // that is what the lock is for
+  // the distributed lock provides the atomicity
+  @SuppressWarnings("NonAtomicOperationOnVolatileField")
   private boolean count(InterProcessMutex lock) throws Exception {
     for (int i = 0; i < ROUNDS; i++) {
       lock.acquire();

@@ -13,7 +13,10 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Members of a group, nodes that are kept, transactions, and sessions that end. */
+/**
+ * Exercises Curator's group membership, persistent node and transaction recipes, and recovery from
+ * session expiry.
+ */
 final class Nodes implements Recipes.Kind {
   private static final byte[] DATA = {1};
 
@@ -32,9 +35,11 @@ final class Nodes implements Recipes.Kind {
       mine.start();
       try (GroupMember yours = new GroupMember(other, path, "yours", DATA)) {
         yours.start();
-        Recipes.await("both are members", () -> mine.getCurrentMembers().size() == 2);
+        Recipes.await("both clients are group members", () -> mine.getCurrentMembers().size() == 2);
       }
-      Recipes.await("one is left", () -> mine.getCurrentMembers().keySet().equals(Set.of("mine")));
+      Recipes.await(
+          "a closed member leaves the group",
+          () -> mine.getCurrentMembers().keySet().equals(Set.of("mine")));
     }
   }
 
@@ -42,17 +47,23 @@ final class Nodes implements Recipes.Kind {
       throws Exception {
     try (PersistentNode node = new PersistentNode(one, CreateMode.EPHEMERAL, false, path, DATA)) {
       node.start();
-      Recipes.check("a node is made", node.waitForInitialCreate(10, TimeUnit.SECONDS));
+      Recipes.check(
+          "PersistentNode creates its znode", node.waitForInitialCreate(10, TimeUnit.SECONDS));
       other.delete().forPath(path);
-      Recipes.await("a node is made again", () -> other.checkExists().forPath(path) != null);
+      Recipes.await(
+          "PersistentNode recreates its deleted znode",
+          () -> other.checkExists().forPath(path) != null);
     }
-    Recipes.await("a node goes", () -> other.checkExists().forPath(path) == null);
+    Recipes.await(
+        "closing PersistentNode deletes its znode",
+        () -> other.checkExists().forPath(path) == null);
   }
 
   private static void timeToLive(CuratorFramework one, String path) throws Exception {
     try (PersistentTtlNode node = new PersistentTtlNode(one, path, 60_000, DATA)) {
       node.start();
-      Recipes.check("a node with a time to live", node.waitForInitialCreate(10, TimeUnit.SECONDS));
+      Recipes.check(
+          "PersistentTtlNode creates its znode", node.waitForInitialCreate(10, TimeUnit.SECONDS));
     }
   }
 
@@ -65,19 +76,23 @@ final class Nodes implements Recipes.Kind {
                 one.transactionOp().create().forPath(path + "/b", DATA),
                 one.transactionOp().setData().withVersion(0).forPath(path + "/a", DATA),
                 one.transactionOp().delete().forPath(path + "/b"));
-    Recipes.check("all of it", done.size() == 4 && one.checkExists().forPath(path + "/b") == null);
+    Recipes.check(
+        "a transaction applies all of its operations",
+        done.size() == 4 && one.checkExists().forPath(path + "/b") == null);
     try {
       one.transaction()
           .forOperations(
               one.transactionOp().delete().forPath(path + "/a"),
               one.transactionOp().check().withVersion(9).forPath(path));
-      throw new IllegalStateException("a wrong version was let through");
+      throw new IllegalStateException("Transaction with a wrong version check did not fail");
     } catch (KeeperException.BadVersionException expected) {
-      Recipes.check("or nothing", one.checkExists().forPath(path + "/a") != null);
+      Recipes.check(
+          "a failed transaction applies no operation",
+          one.checkExists().forPath(path + "/a") != null);
     }
   }
 
-  /** Takes the session over and closes it, as only who has its password can. */
+  /** Ends a session by connecting with its id and password and then closing it. */
   private static void kill(ZooKeeper victim, CuratorFramework client) throws Exception {
     CountDownLatch connected = new CountDownLatch(1);
     ZooKeeper thief =
@@ -87,7 +102,8 @@ final class Nodes implements Recipes.Kind {
             event -> connected.countDown(),
             victim.getSessionId(),
             victim.getSessionPasswd());
-    Recipes.check("a session is taken over", connected.await(10, TimeUnit.SECONDS));
+    Recipes.check(
+        "a second client connects with the same session", connected.await(10, TimeUnit.SECONDS));
     thief.close();
   }
 
@@ -95,11 +111,13 @@ final class Nodes implements Recipes.Kind {
       throws Exception {
     try (PersistentNode node = new PersistentNode(one, CreateMode.EPHEMERAL, false, path, DATA)) {
       node.start();
-      Recipes.check("a node is there", node.waitForInitialCreate(10, TimeUnit.SECONDS));
+      Recipes.check(
+          "PersistentNode creates its znode before the session is killed",
+          node.waitForInitialCreate(10, TimeUnit.SECONDS));
       long before = other.checkExists().forPath(path).getEphemeralOwner();
       kill(one.getZookeeperClient().getZooKeeper(), one);
       Recipes.await(
-          "a client that lost its session comes back with another",
+          "PersistentNode recreates its znode with a new session",
           () -> {
             var stat = other.checkExists().forPath(path);
             return stat != null && stat.getEphemeralOwner() != before;

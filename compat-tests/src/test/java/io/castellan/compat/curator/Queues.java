@@ -15,7 +15,7 @@ import org.apache.curator.framework.recipes.queue.QueueSerializer;
 import org.apache.curator.framework.recipes.queue.SimpleDistributedQueue;
 import org.apache.curator.framework.state.ConnectionState;
 
-/** What one puts and another takes. */
+/** Exercises Curator's distributed queue recipes. */
 final class Queues implements Recipes.Kind {
   private static final int ITEMS = 20;
 
@@ -36,12 +36,12 @@ final class Queues implements Recipes.Kind {
     for (byte i = 0; i < ITEMS; i++) {
       mine.offer(new byte[] {i});
     }
-    Recipes.check("the head is seen", yours.peek()[0] == 0);
+    Recipes.check("peek returns the first item", yours.peek()[0] == 0);
     boolean ordered = true;
     for (byte i = 0; i < ITEMS; i++) {
       ordered &= yours.poll(Recipes.WAIT_SECONDS, TimeUnit.SECONDS)[0] == i;
     }
-    Recipes.check("a simple queue keeps its order", ordered && yours.poll() == null);
+    Recipes.check("SimpleDistributedQueue preserves order", ordered && yours.poll() == null);
   }
 
   private static void inOrder(CuratorFramework one, CuratorFramework other, String path)
@@ -60,7 +60,7 @@ final class Queues implements Recipes.Kind {
       for (int i = 0; i < ITEMS; i++) {
         ordered &= Recipes.next(taker.items).equals("item " + i);
       }
-      Recipes.check("a queue keeps its order", ordered);
+      Recipes.check("DistributedQueue preserves order", ordered);
     }
   }
 
@@ -83,7 +83,7 @@ final class Queues implements Recipes.Kind {
       for (int i = 0; i < ITEMS; i++) {
         Recipes.next(taker.items);
       }
-      Recipes.check("every item is taken once", taker.items.isEmpty());
+      Recipes.check("each item is consumed exactly once", taker.items.isEmpty());
     }
   }
 
@@ -96,13 +96,14 @@ final class Queues implements Recipes.Kind {
       from.put("late", 10);
       from.put("soon", 5);
       from.put("now", -1);
-      Recipes.check("all are put", from.flushPuts(5, TimeUnit.SECONDS));
+      Recipes.check(
+          "all puts to the priority queue are flushed", from.flushPuts(5, TimeUnit.SECONDS));
     }
     try (DistributedPriorityQueue<String> to =
         QueueBuilder.builder(other, taker, new Texts(), path).buildPriorityQueue(0)) {
       to.start();
       Recipes.check(
-          "the urgent ones first",
+          "items are consumed in priority order",
           Recipes.next(taker.items).equals("now")
               && Recipes.next(taker.items).equals("soon")
               && Recipes.next(taker.items).equals("late"));
@@ -119,9 +120,9 @@ final class Queues implements Recipes.Kind {
       from.start();
       from.put("one", "1");
       from.put("two", "2");
-      Recipes.await("an item is taken back", () -> from.remove("1") == 1);
+      Recipes.await("an item is removed by its id", () -> from.remove("1") == 1);
       to.start();
-      Recipes.check("the other one comes", Recipes.next(taker.items).equals("two"));
+      Recipes.check("the remaining item is consumed", Recipes.next(taker.items).equals("two"));
     }
   }
 
@@ -137,7 +138,7 @@ final class Queues implements Recipes.Kind {
       long dueMs = System.currentTimeMillis() + 300;
       from.put("patience", dueMs);
       Recipes.next(taker.items);
-      Recipes.check("not before its time", System.currentTimeMillis() >= dueMs);
+      Recipes.check("a delayed item is not consumed early", System.currentTimeMillis() >= dueMs);
     }
   }
 

@@ -8,8 +8,8 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
 /**
- * {@code CONNECT NAME}: exercises one kind of recipe below {@code /curator/NAME} with two clients,
- * and prints what it has seen work, a line each.
+ * Runs one suite of Curator recipes with two clients under {@code /curator/NAME}, and prints one
+ * line per passed check. The arguments are {@code CONNECT NAME}.
  */
 public final class Recipes {
   static final long WAIT_SECONDS = 10;
@@ -17,18 +17,18 @@ public final class Recipes {
 
   private Recipes() {}
 
-  /** One kind of recipe, between two applications. */
+  /** A suite of related recipes, exercised with two clients. */
   interface Kind {
     void run(CuratorFramework one, CuratorFramework other, String root) throws Exception;
   }
 
-  /** Ends with status 0 when everything has worked. */
+  /** Exits with status 0 if all checks pass. */
   public static void main(String[] args) throws Exception {
     try (CuratorFramework one = client(args[0]);
         CuratorFramework other = client(args[0])) {
       kind(args[1]).run(one, other, "/curator/" + args[1]);
     }
-    // Recipes leave threads behind that are nobody's.
+    // Exit explicitly, because some recipes leave threads running.
     System.exit(0);
   }
 
@@ -51,34 +51,34 @@ public final class Recipes {
       case "queues" -> new Queues();
       case "nodes" -> new Nodes();
       case "discovery" -> new Discovery();
-      default -> throw new IllegalArgumentException("kind of recipe: " + name);
+      default -> throw new IllegalArgumentException("Unknown recipe suite: " + name);
     };
   }
 
   static void check(String promise, boolean kept) {
     if (!kept) {
-      throw new IllegalStateException("not so: " + promise);
+      throw new IllegalStateException("Check failed: " + promise);
     }
     System.out.println(promise);
   }
 
-  /** Waits for something to become so. */
+  /** Polls until the condition is true, or fails after the timeout. */
   static void await(String promise, Callable<Boolean> kept) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
     while (!kept.call()) {
       if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("never so: " + promise);
+        throw new IllegalStateException("Timed out waiting until " + promise);
       }
       TimeUnit.MILLISECONDS.sleep(5);
     }
     System.out.println(promise);
   }
 
-  /** Waits for the next of something. */
+  /** Returns the next item from the queue, or fails after the timeout. */
   static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
     T item = queue.poll(WAIT_SECONDS, TimeUnit.SECONDS);
     if (item == null) {
-      throw new IllegalStateException("nothing came within " + WAIT_SECONDS + " s");
+      throw new IllegalStateException("No item arrived within " + WAIT_SECONDS + " s");
     }
     return item;
   }

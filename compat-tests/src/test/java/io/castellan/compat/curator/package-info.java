@@ -1,7 +1,6 @@
 /**
- * Curator's recipes as applications use them, each a small program that ends with an exception when
- * a recipe does not do what it promises. They run in a JVM of their own, with Curator's own class
- * path.
+ * Small programs that exercise Curator's recipes as applications do, and throw an exception if a
+ * recipe misbehaves. They run in a separate JVM with Curator's own class path.
  */
 @NullMarked
 package io.castellan.compat.curator;

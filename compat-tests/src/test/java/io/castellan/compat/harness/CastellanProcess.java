@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Our server, started by its command line from configuration files, as users start it.
+ * Starts Castellan from config files and a command line, as users do.
  *
- * <p>It runs from the class path that the build wrote for it. With the system property {@code
- * castellan.command} it is that script instead ({@code bin/castellan}), class-data archive and all,
- * with its own JVM options in the place of {@link Jvm#LIGHT}. With {@code castellan.subject=stock}
- * it is a stock server, ZooKeeper 3.9.6 or Kafka 3.4.1: a test that fails then expects what no
- * server does.
+ * <p>By default it runs from the class path that the build wrote. If the {@code castellan.command}
+ * system property names a script ({@code bin/castellan}), that script is used instead, with its
+ * class-data archive and its own JVM options in place of {@link Jvm#LIGHT}. With {@code
+ * castellan.subject=stock}, Apache ZooKeeper 3.9.6 or Apache Kafka 3.4.1 is started instead, to
+ * check that a test's expectations hold for the Apache servers.
  */
 public final class CastellanProcess {
   static final String MAIN_CLASS = "io.castellan.server.Castellan";
@@ -29,14 +29,14 @@ public final class CastellanProcess {
   private CastellanProcess() {}
 
   /**
-   * Only the ZooKeeper side; files as of {@link StockServers#zooKeeper(StockRelease, Path, int,
-   * String...)}.
+   * Starts only the ZooKeeper server, with the same files as {@link
+   * StockServers#zooKeeper(StockRelease, Path, int, String...)}.
    */
   public static ServerProcess zooKeeper(Path directory, int port, String... lines) {
     return zooKeeper(directory, port, List.of(lines), Jvm.LIGHT);
   }
 
-  /** The same with other JVM options. */
+  /** Starts only the ZooKeeper server, with the given JVM options. */
   public static ServerProcess zooKeeper(
       Path directory, int port, List<String> lines, List<String> jvm) {
     if (STOCK) {
@@ -45,7 +45,9 @@ public final class CastellanProcess {
     return zooKeeper(StockServers.zooCfg(directory, port, lines), port, jvm);
   }
 
-  /** The same with a zoo.cfg that is there, which the server may have written to by itself. */
+  /**
+   * Starts only the ZooKeeper server from an existing zoo.cfg, which the server may have rewritten.
+   */
   public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvm) {
     if (STOCK) {
       return StockServers.zooKeeper(StockRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvm);
@@ -54,13 +56,13 @@ public final class CastellanProcess {
         zooCfg.resolveSibling(""), Probe.zooKeeper(port), jvm, "--zoo-cfg", zooCfg.toString());
   }
 
-  /** Only the broker, on a ZooKeeper elsewhere. */
+  /** Starts only the broker, connected to an external ZooKeeper. */
   public static ServerProcess kafka(
       Path directory, int port, String zooKeeperConnect, String... lines) {
     return kafka(directory, port, zooKeeperConnect, List.of(lines), Jvm.LIGHT);
   }
 
-  /** The same with other JVM options. */
+  /** Starts only the broker, with the given JVM options. */
   public static ServerProcess kafka(
       Path directory, int port, String zooKeeperConnect, List<String> lines, List<String> jvm) {
     if (STOCK) {
@@ -71,7 +73,10 @@ public final class CastellanProcess {
     return start(directory, Probe.kafka(port), jvm, "--server-properties", properties.toString());
   }
 
-  /** Both sides in one process, on the same places as the two stock servers would be. */
+  /**
+   * Starts ZooKeeper and the broker in one process, using the same directories as the two Apache
+   * servers would.
+   */
   public static ServerProcess both(
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines, List<String> jvm) {
     return start(
@@ -92,13 +97,13 @@ public final class CastellanProcess {
     return List.of("--zoo-cfg", cfg.toString(), "--server-properties", properties.toString());
   }
 
-  /** The top of the source tree that these classes were built in. */
+  /** Returns the root of the source tree in which these classes were built. */
   public static Path home() {
     Path target = Resources.classes().getParent();
     Path module = target == null ? null : target.getParent();
     Path home = module == null ? null : module.getParent();
     if (home == null) {
-      throw new IllegalStateException("no source tree above " + Resources.classes());
+      throw new IllegalStateException("Cannot find the source tree above " + Resources.classes());
     }
     return home;
   }
@@ -127,14 +132,14 @@ public final class CastellanProcess {
       String classPath, Path directory, Probe ready, List<String> jvm, List<String> arguments) {
     List<String> flags = new ArrayList<>(jvm);
     if (jvm.equals(Jvm.LIGHT)) {
-      flags.add("-Dio.netty.leakDetection.level=paranoid"); // follows every buffer
+      flags.add("-Dio.netty.leakDetection.level=paranoid"); // tracks every buffer
     }
     List<String> command = Jvm.command(flags, classPath, MAIN_CLASS, arguments);
     return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_LIMIT)
         .heeding(Complaints.of());
   }
 
-  /** Runs one of our tools, such as {@code lag}, to its end. */
+  /** Runs a Castellan command-line tool, such as {@code lag}, and waits for it to exit. */
   public static ToolRun tool(String... words) {
     List<String> command =
         Jvm.command(Jvm.LIGHT, classPath(), "io.castellan.server.main.KafkaTools", List.of(words));
@@ -154,7 +159,7 @@ public final class CastellanProcess {
     }
   }
 
-  /** Where the classes of our server are. */
+  /** Returns the Castellan server's class path. */
   static String classPath() {
     Path file =
         Path.of(
@@ -165,7 +170,7 @@ public final class CastellanProcess {
       return Files.readString(file).strip();
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "class path of the server (expected: written by the Maven build)", e);
+          "Cannot read the server's class path file; run the Maven build first", e);
     }
   }
 }

@@ -18,19 +18,19 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Somebody with a key and a certificate, which the JDK's keytool makes, in the forms that stock
- * servers and clients read.
+ * A private key and self-signed certificate, generated with the JDK's keytool, in the formats that
+ * Apache's servers and clients read.
  *
- * @param keys the key store, in PKCS #12, behind {@link #PASSWORD}
+ * @param keys the PKCS #12 key store, protected by {@link #PASSWORD}
  */
 public record Certified(Path keys) {
-  /** Of every store. */
+  /** The password of all key stores and trust stores. */
   public static final String PASSWORD = "changeit";
 
   private static final String ALIAS = "own";
 
   /**
-   * Makes a key, whose certificate vouches for itself and is for this machine.
+   * Generates a key and a self-signed certificate for localhost.
    *
    * @param name the common name
    */
@@ -63,7 +63,7 @@ public record Certified(Path keys) {
       Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
       String output = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (keytool.waitFor() != 0) {
-        throw new IllegalStateException("keytool: " + output);
+        throw new IllegalStateException("keytool failed: " + output);
       }
       return new Certified(keys);
     } catch (IOException e) {
@@ -74,7 +74,7 @@ public record Certified(Path keys) {
     }
   }
 
-  /** A trust store, in PKCS #12, with the certificates of some. */
+  /** Writes a PKCS #12 trust store that contains the given certificates. */
   public static Path trusting(Path file, Certified... trusted) {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
@@ -93,9 +93,9 @@ public record Certified(Path keys) {
   }
 
   /**
-   * Sends a text over TLS, and returns all that comes until the other side closes.
+   * Sends text over TLS and returns everything received until the server closes the connection.
    *
-   * @param trust the trust store, as {@link #trusting} makes it
+   * @param trust a trust store written by {@link #trusting}
    */
   public String ask(Path trust, int port, String text) throws IOException {
     try (Socket socket = context(trust).getSocketFactory().createSocket("localhost", port)) {
@@ -119,7 +119,7 @@ public record Certified(Path keys) {
     }
   }
 
-  /** The key and the certificate in PEM, in one file beside the key store. */
+  /** Writes the key and certificate to one PEM file next to the key store. */
   public Path pem() {
     try {
       KeyStore store = open();

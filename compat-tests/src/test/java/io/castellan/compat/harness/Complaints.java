@@ -5,10 +5,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The lines of a server's output that no test should cause: errors, and buffers that were lost. A
- * server that answers rightly and complains of itself meanwhile is not right.
+ * Checks a server's output for errors, uncaught exceptions and buffer leaks. These fail a test even
+ * if the server's responses were correct.
  *
- * @param excepted what the test does provoke
+ * @param excepted patterns for the errors that the test causes on purpose
  */
 record Complaints(List<Pattern> excepted) {
   private static final Pattern COMPLAINT =
@@ -24,9 +24,9 @@ record Complaints(List<Pattern> excepted) {
   }
 
   /**
-   * Looks through all that a server has said.
+   * Scans a server's output.
    *
-   * @throws IllegalStateException if there is a complaint, with up to five of them
+   * @throws IllegalStateException if it contains unexpected errors; the message lists up to five
    */
   void check(String server, String output) {
     List<String> found =
@@ -38,7 +38,7 @@ record Complaints(List<Pattern> excepted) {
             .toList();
     if (!found.isEmpty()) {
       throw new IllegalStateException(
-          server + " complained (expected: no errors, no leaks):\n" + String.join("\n", found));
+          server + " logged unexpected errors or buffer leaks:\n" + String.join("\n", found));
     }
   }
 }

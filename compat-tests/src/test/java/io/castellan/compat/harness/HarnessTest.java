@@ -14,13 +14,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The harness itself, on stock alone: a doubt about it would be a doubt about all that it finds.
+ * Tests the harness itself, using only Apache servers and tools, because all other compatibility
+ * tests depend on it.
  */
 @ExtendWith(LeakCheck.class)
 class HarnessTest {
 
   @Test
-  void keepsToolsThatShareAJvmApart(@TempDir Path directory) {
+  void isolatesToolsThatShareOneJvm(@TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess server =
             StockServers.zooKeeper(StockRelease.ZOOKEEPER_3_6_3, directory, port);
@@ -46,7 +47,7 @@ class HarnessTest {
   }
 
   @Test
-  void reportsAToolsOwnExitCodeAndStreams() {
+  void reportsToolExitCodeAndOutputStreams() {
     try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_4_1)) {
       ToolRun wrong = tools.run(StockTool.TOPICS, "--create");
       assertEquals(1, wrong.exitCode());
@@ -56,7 +57,7 @@ class HarnessTest {
   }
 
   @Test
-  void runsShutdownHooksAsAnExitDoes(@TempDir Path directory) {
+  void runsToolShutdownHooksOnExit(@TempDir Path directory) {
     int port = Ports.free();
     int zooKeeperPort = Ports.free();
     try (ServerProcess zooKeeper =
@@ -74,8 +75,8 @@ class HarnessTest {
           "--topic",
           "t");
 
-      // The console consumer tells its count from a shutdown hook, or just before the exit that
-      // runs it.
+      // The console consumer prints its message count from a shutdown hook, or just before the exit
+      // that runs the hook.
       ToolRun run =
           tools.run(
               StockTool.CONSOLE_CONSUMER,
@@ -94,7 +95,7 @@ class HarnessTest {
   }
 
   @Test
-  void showsTheOutputOfAServerThatDoesNotStart(@TempDir Path directory) {
+  void startFailureIncludesServerOutput(@TempDir Path directory) {
     int port = Ports.free();
     IllegalStateException e =
         assertThrows(
@@ -107,7 +108,7 @@ class HarnessTest {
   }
 
   @Test
-  void doesNotOverlookThatAServerEndedByItself(@TempDir Path directory) {
+  void closeFailsIfServerExitedUnexpectedly(@TempDir Path directory) {
     ServerProcess server =
         ServerProcess.start(
                 "shortlived",
@@ -117,15 +118,15 @@ class HarnessTest {
                 () -> true,
                 Duration.ofSeconds(10))
             .heeding(Complaints.of());
-    Waiting.until("its end", Duration.ofSeconds(10), () -> !server.isAlive());
+    Waiting.until("the process to exit", Duration.ofSeconds(10), () -> !server.isAlive());
 
     IllegalStateException e = assertThrows(IllegalStateException.class, server::close);
 
-    assertTrue(e.toString().contains("shortlived ended by itself with 3"), e::toString);
+    assertTrue(e.toString().contains("shortlived exited unexpectedly with status 3"), e::toString);
   }
 
   @Test
-  void doesNotOverlookWhatAServerComplainsOf() {
+  void detectsUnexpectedErrorsInServerLog() {
     String output =
         """
         2026-01-01 10:00:00,000 INFO  [main] A - fine
@@ -135,15 +136,16 @@ class HarnessTest {
 
     IllegalStateException e =
         assertThrows(
-            IllegalStateException.class, () -> Complaints.of("disk full").check("ours", output));
+            IllegalStateException.class,
+            () -> Complaints.of("disk full").check("castellan", output));
 
     assertTrue(e.toString().contains("LEAK: a buffer"), e::toString);
     assertFalse(e.toString().contains("disk full"), e::toString);
-    Complaints.of("disk full", "a buffer").check("ours", output);
+    Complaints.of("disk full", "a buffer").check("castellan", output);
   }
 
   @Test
-  void givesUpOnAServerThatNeverAnswers(@TempDir Path directory) {
+  void startTimesOutIfServerNeverBecomesReady(@TempDir Path directory) {
     List<String> sleeper = List.of("sleep", "60");
     IllegalStateException e =
         assertThrows(
@@ -151,11 +153,11 @@ class HarnessTest {
             () ->
                 ServerProcess.start(
                     "sleeper", sleeper, directory, Map.of(), () -> false, Duration.ofMillis(50)));
-    assertTrue(e.toString().contains("sleeper to serve"), e::toString);
+    assertTrue(e.toString().contains("sleeper to become ready"), e::toString);
   }
 
   @Test
-  void countsWhatAProcessUses() {
+  void measuresProcessCpuAndMemory() {
     ProcessUsage usage = ProcessUsage.of(ProcessHandle.current());
     assertTrue(usage.cpu().compareTo(Duration.ofMillis(100)) > 0, usage::toString);
     assertTrue(usage.residentBytes() > 10 << 20, usage::toString);

@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The scripts of {@code bin/} in a directory of their own, and beside them what they find after a
- * build: the classes that the tests have. So they run without Maven, and what they keep lies there.
+ * A copy of the {@code bin/} scripts in a separate directory, next to a simulated build output that
+ * points to the classes under test. The scripts then run without Maven and keep their state in that
+ * directory.
  */
 public final class Installation {
   private static final String BUILD = "tested";
@@ -27,7 +28,7 @@ public final class Installation {
     this.home = home;
   }
 
-  /** Makes one in an empty directory. */
+  /** Creates an installation in an empty directory. */
   public static Installation in(Path home) {
     try {
       Path bin = Files.createDirectory(home.resolve("bin"));
@@ -44,7 +45,7 @@ public final class Installation {
       writeJar(target.resolve("castellan-server.jar"));
       writeJar(build.resolve("castellan-server.jar"));
       Files.writeString(build.resolve("version"), BUILD + "\n");
-      // Classes in directories cannot be archived.
+      // Mark the class-data archive as failed, because classes in directories cannot be archived.
       String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
       Files.createFile(build.resolve("classes-" + java + ".jsa.failed"));
       Files.writeString(target.resolve("dist").resolve("current"), BUILD + "\n");
@@ -54,7 +55,7 @@ public final class Installation {
     }
   }
 
-  /** A jar that only says where the classes are. */
+  /** Writes a jar that contains only a manifest with the main class and class path. */
   private static void writeJar(Path jar) throws IOException {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
@@ -71,7 +72,7 @@ public final class Installation {
     }
   }
 
-  /** A script with its arguments. */
+  /** Returns the command line that runs a script with the given arguments. */
   public List<String> command(String script, String... arguments) {
     return Stream.concat(
             Stream.of(home.resolve("bin").resolve(script).toString()), Stream.of(arguments))

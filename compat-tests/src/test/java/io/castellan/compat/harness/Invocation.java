@@ -20,12 +20,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One tool inside the {@link ToolHost}, from its main method to its end, as a JVM of its own would
- * see it through: main returns and the last non-daemon thread ends, or some thread exits; then the
- * shutdown hooks run.
+ * Runs one tool inside the {@link ToolHost} with the lifecycle of a separate JVM. The tool ends
+ * when its last non-daemon thread ends or a thread calls exit, and its shutdown hooks then run.
  *
- * <p>A tool is known by the thread group in which its threads run. The class loader's parent is the
- * JDK's: neither this class nor anything of the project is visible to the tool.
+ * <p>A tool's threads are identified by their thread group. Its class loader's parent is the
+ * platform class loader, so the harness is not visible to it.
  */
 final class Invocation {
   private static final long HOOK_LIMIT_MS = 10_000;
@@ -46,7 +45,9 @@ final class Invocation {
     this.jars = jars;
   }
 
-  /** The tool that the calling thread belongs to, or null for the host's own threads. */
+  /**
+   * Returns the invocation that the calling thread belongs to, or null for the host's own threads.
+   */
   static @Nullable Invocation current() {
     for (ThreadGroup g = Thread.currentThread().getThreadGroup(); g != null; g = g.getParent()) {
       if (g instanceof Group group) {
@@ -96,7 +97,9 @@ final class Invocation {
     }
   }
 
-  /** Called where the JVM would end; like the real exit, it does not return to its caller. */
+  /**
+   * Simulates {@code System.exit} for the tool. Like the real method, it never returns normally.
+   */
   void exit(int code) {
     synchronized (this) {
       if (exited.getCount() > 0) {
@@ -160,7 +163,8 @@ final class Invocation {
   }
 
   private String threads() {
-    StringBuilder dump = new StringBuilder("hung after " + request.limitMs() + " ms:\n");
+    StringBuilder dump =
+        new StringBuilder("Tool hung; thread dump after " + request.limitMs() + " ms:\n");
     for (Thread thread : members()) {
       dump.append(thread.getName()).append('\n');
       for (StackTraceElement frame : thread.getStackTrace()) {
@@ -174,19 +178,22 @@ final class Invocation {
     return stream.toString(StandardCharsets.UTF_8);
   }
 
-  /** The JVM's own table of shutdown hooks; the host's JVM is started with this field opened. */
-  @SuppressWarnings("unchecked") // The field's declared type, which reflection cannot tell.
+  /**
+   * Returns the JVM's internal map of shutdown hooks. The host JVM is started with {@code
+   * --add-opens} to allow this.
+   */
+  @SuppressWarnings("unchecked") // This is the field's declared type.
   private static Map<Thread, Thread> hooks() {
     try {
       var field = Class.forName("java.lang.ApplicationShutdownHooks").getDeclaredField("hooks");
       field.setAccessible(true);
       return (Map<Thread, Thread>) field.get(null);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("no access to the shutdown hooks", e);
+      throw new IllegalStateException("Cannot access the JVM's shutdown hooks", e);
     }
   }
 
-  /** Marks the threads of one tool. */
+  /** The thread group that identifies one tool's threads. */
   private static final class Group extends ThreadGroup {
     private final Invocation owner;
 
@@ -204,8 +211,8 @@ final class Invocation {
   }
 
   /**
-   * A standard input that gives one line per read: a reader that asks for the next has done with
-   * the one before.
+   * A standard input that returns one line per read, so that a read shows that the tool has
+   * finished the previous line.
    */
   private final class Lines extends InputStream {
     private final Iterator<String> lines;

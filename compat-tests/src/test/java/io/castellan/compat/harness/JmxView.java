@@ -22,7 +22,7 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 import org.jspecify.annotations.Nullable;
 
-/** Some beans of a process, seen as any JMX client on its machine sees them. */
+/** Reads a process's MBeans through a local JMX connection. */
 public final class JmxView implements AutoCloseable {
   private final JMXConnector connector;
   private final MBeanServerConnection server;
@@ -37,9 +37,9 @@ public final class JmxView implements AutoCloseable {
   /**
    * Attaches to a process.
    *
-   * @param wanted a pattern of names, such as {@code kafka.*:*}
+   * @param wanted an object name pattern, such as {@code kafka.*:*}
    */
-  @SuppressWarnings("BanJNDI") // the address is what the process itself has told us
+  @SuppressWarnings("BanJNDI") // the address comes from the attached process itself
   public static JmxView of(long pid, String wanted) throws IOException {
     try {
       VirtualMachine process = VirtualMachine.attach(Long.toString(pid));
@@ -49,13 +49,13 @@ public final class JmxView implements AutoCloseable {
       return new JmxView(
           connector, connector.getMBeanServerConnection(), ObjectName.getInstance(wanted));
     } catch (AttachNotSupportedException | MalformedObjectNameException e) {
-      throw new IOException("pid " + pid, e);
+      throw new IOException("Cannot attach to process " + pid, e);
     }
   }
 
   /**
-   * Everything that the beans tell: {@code bean/attribute} and {@code bean/operation()}, with the
-   * type and the value. Bean names go without the port and the session's number.
+   * Returns the type and value of each {@code bean/attribute}, and the return type of each {@code
+   * bean/operation()}. Ports and session ids in bean names are normalized.
    */
   public Map<String, String> told() throws IOException, JMException {
     Map<String, String> told = new TreeMap<>();
@@ -63,7 +63,7 @@ public final class JmxView implements AutoCloseable {
       try {
         tell(name, told);
       } catch (InstanceNotFoundException gone) {
-        // Stock's come and go with what they tell of.
+        // Apache's servers unregister an MBean when the object that it describes goes away.
       }
     }
     return told;
@@ -92,7 +92,9 @@ public final class JmxView implements AutoCloseable {
     return value instanceof Object[] array ? Arrays.toString(array) : String.valueOf(value);
   }
 
-  /** Without what each server and session has of its own. */
+  /**
+   * Returns the bean name without its domain, with ports and session ids replaced by placeholders.
+   */
   private static String shortName(ObjectName name) {
     return name.getCanonicalName()
         .replaceAll("_port\\d+", "_portN")
@@ -104,7 +106,7 @@ public final class JmxView implements AutoCloseable {
     return server.queryNames(wanted, null);
   }
 
-  /** Carries out an operation of the one bean in whose name this is found. */
+  /** Invokes an operation on the first MBean whose name matches the regex. */
   public Object invoke(String regex, String operation) throws IOException, JMException {
     Pattern bean = Pattern.compile(regex);
     for (ObjectName name : names()) {
@@ -112,7 +114,7 @@ public final class JmxView implements AutoCloseable {
         return server.invoke(name, operation, new Object[0], new String[0]);
       }
     }
-    throw new IllegalStateException("no bean " + regex);
+    throw new IllegalStateException("No MBean matches " + regex);
   }
 
   @Override

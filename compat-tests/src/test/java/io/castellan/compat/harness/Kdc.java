@@ -7,7 +7,7 @@ import org.apache.kerby.kerberos.kerb.KrbException;
 import org.apache.kerby.kerberos.kerb.client.KrbConfig;
 import org.apache.kerby.kerberos.kerb.server.SimpleKdcServer;
 
-/** A Kerberos server of a realm of its own, in this process. */
+/** An in-process Kerberos KDC with its own test realm. */
 public final class Kdc implements AutoCloseable {
   public static final String REALM = "CASTELLAN.EXAMPLE";
 
@@ -16,9 +16,9 @@ public final class Kdc implements AutoCloseable {
   private final Path krb5;
 
   /**
-   * Starts it.
+   * Starts the KDC.
    *
-   * @param directory for its files and keytabs
+   * @param directory the directory for its config and keytabs
    */
   public Kdc(Path directory) throws KrbException, IOException {
     this.directory = directory;
@@ -47,9 +47,9 @@ public final class Kdc implements AutoCloseable {
   }
 
   /**
-   * Makes a principal, and returns what a JAAS file says to log in as it.
+   * Creates a principal and its keytab, and returns the JAAS login module entry for it.
    *
-   * @param principal without the realm
+   * @param principal the principal name without the realm
    */
   public String login(String principal) throws KrbException {
     Path keytab = directory.resolve(principal.replace('/', '-') + ".keytab");
@@ -60,7 +60,7 @@ public final class Kdc implements AutoCloseable {
         + " keyTab=\"%s\" principal=\"%s@%s\";".formatted(keytab, principal, REALM);
   }
 
-  /** What tells a JVM where this is. */
+  /** Returns the JVM option that points a process at this KDC. */
   public String option() {
     return "-Djava.security.krb5.conf=" + krb5;
   }

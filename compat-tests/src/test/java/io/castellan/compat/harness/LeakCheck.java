@@ -5,7 +5,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** Fails a test class that leaves a process behind, and ends that process. */
+/**
+ * A JUnit extension that kills any child processes that a test class leaves running, and fails the
+ * class.
+ */
 public final class LeakCheck implements AfterAllCallback {
 
   @Override
@@ -18,7 +21,7 @@ public final class LeakCheck implements AfterAllCallback {
               .map(p -> p.pid() + " " + p.info().arguments().map(a -> a[a.length - 1]).orElse(""))
               .collect(Collectors.joining(", "));
       left.forEach(ProcessHandle::destroyForcibly);
-      throw new AssertionError(context.getDisplayName() + " left processes behind: " + names);
+      throw new AssertionError(context.getDisplayName() + " left processes running: " + names);
     }
   }
 }

@@ -12,12 +12,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Maven's local repository as a place to find jars by their coordinates.
+ * Finds jars in Maven's local repository by their coordinates.
  *
- * <p>Where a jar lies in it follows from its coordinates, so that nothing is started to find it: a
- * class path that was resolved before costs a few hundred file look-ups. Missing jars are fetched
- * by one run of Maven, with the settings of the build that runs the tests, so that mirrors and
- * proxies apply.
+ * <p>A jar's path is derived from its coordinates, so resolving a cached class path needs only file
+ * lookups. Missing jars are downloaded by one Maven run that uses the current build's settings, so
+ * that mirrors and proxies apply.
  */
 final class LocalRepository {
   static final LocalRepository INSTANCE =
@@ -35,7 +34,10 @@ final class LocalRepository {
     this.root = root;
   }
 
-  /** The jars named in a resource, a line {@code group:artifact:version[:classifier]} each. */
+  /**
+   * Returns the jars listed in a resource, which has one {@code
+   * group:artifact:version[:classifier]} per line.
+   */
   synchronized List<Path> jars(String resource) {
     List<Coordinates> wanted = read(Resources.file(resource));
     List<Coordinates> missing =
@@ -57,7 +59,7 @@ final class LocalRepository {
     }
   }
 
-  /** One Maven at a time: tests run in two processes, which may miss the same jars. */
+  /** Downloads under a file lock, because two test JVMs may need the same jars at the same time. */
   private void fetchAlone(List<Coordinates> missing) {
     Path lock = Path.of(System.getProperty("java.io.tmpdir"), "castellan-fetch.lock");
     try (FileChannel file =
@@ -74,11 +76,11 @@ final class LocalRepository {
   }
 
   /**
-   * Fetches single jars, without reading their POMs: the lists are complete, and the parent of one
-   * of the POMs (ZooKeeper 3.9.6) is missing from some mirrors.
+   * Downloads individual jars without resolving their POMs. The lists are already complete, and the
+   * parent POM of ZooKeeper 3.9.6 is missing from some mirrors.
    */
   private void fetch(List<Coordinates> missing) {
-    System.err.println("fetching " + missing.size() + " stock jars into " + root);
+    System.err.println("Downloading " + missing.size() + " Apache release jars into " + root);
     try {
       Path work = Files.createTempDirectory("castellan-fetch");
       Path pom = work.resolve("pom.xml");
@@ -101,14 +103,14 @@ final class LocalRepository {
       maven.destroyForcibly();
       if (!ended || maven.exitValue() != 0) {
         throw new IllegalStateException(
-            "stock jars could not be fetched by " + command + "\n" + Tail.of(log, 40));
+            "Failed to download Apache release jars with " + command + "\n" + Tail.of(log, 40));
       }
       Workspace.delete(work);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while fetching stock jars", e);
+      throw new IllegalStateException("Interrupted while downloading Apache release jars", e);
     }
   }
 
@@ -146,19 +148,24 @@ final class LocalRepository {
     return !home.isEmpty() && Files.isExecutable(script) ? script.toString() : "mvn";
   }
 
-  /** A system property; one that the build left unset arrives empty or as its own placeholder. */
+  /**
+   * Returns a system property, or the default if the build passed it empty or as an unresolved
+   * placeholder.
+   */
   private static String setting(String name, String otherwise) {
     String value = System.getProperty(name, "");
     return value.isEmpty() || value.startsWith("${") ? otherwise : value;
   }
 
-  /** What names one jar. */
+  /** The Maven coordinates of one jar. */
   private record Coordinates(String group, String artifact, String version, String classifier) {
     static Coordinates parse(String line) {
       String[] parts = line.strip().split(":", -1);
       if (parts.length < 3 || parts.length > 4) {
         throw new IllegalStateException(
-            "jar: " + line + " (expected: group:artifact:version[:classifier])");
+            "Invalid Maven coordinates: "
+                + line
+                + " (expected: group:artifact:version[:classifier])");
       }
       return new Coordinates(parts[0], parts[1], parts[2], parts.length == 4 ? parts[3] : "");
     }

@@ -1,13 +1,13 @@
 package io.castellan.compat.harness;
 
 /**
- * How much of releases times tools times rounds is run: a sample in every build, all of it with
- * {@code mvn -Pfull-matrix verify}.
+ * Selects how much of the matrix of releases, tools and rounds is tested: a sample by default, or
+ * all of it with {@code mvn -Pfull-matrix verify}.
  */
 public final class Matrix {
   private Matrix() {}
 
-  /** Whether all of it is asked for. */
+  /** Returns whether the full matrix was requested. */
   public static boolean isFull() {
     return System.getProperty("castellan.matrix", "").equals("full");
   }

@@ -9,13 +9,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A ZooKeeper and a single broker on it: two stock processes, or ours, which is one.
+ * A ZooKeeper server and a single broker: two Apache processes, or one Castellan process.
  *
- * @param zooKeeper the process that serves ZooKeeper's protocol
- * @param kafka the process that serves Kafka's; the same one if it is ours
- * @param zooKeeperPort on 127.0.0.1
- * @param kafkaPort on 127.0.0.1
- * @param startTime from the first process' start to both protocols' first answers
+ * @param zooKeeper the process that serves the ZooKeeper protocol
+ * @param kafka the process that serves the Kafka protocol; for Castellan, the same process
+ * @param startTime the time from the first process's start until both protocols responded
  */
 public record Pair(
     ServerProcess zooKeeper,
@@ -25,19 +23,22 @@ public record Pair(
     Duration startTime)
     implements AutoCloseable {
 
-  /** ZooKeeper 3.9.6 and Kafka 3.4.1 in {@code directory}: what stands there is opened. */
+  /**
+   * Starts Apache ZooKeeper 3.9.6 and Apache Kafka 3.4.1, using any existing data in {@code
+   * directory}.
+   */
   public static Pair stock(Path directory, List<String> brokerLines) {
     return stock(StockRelease.KAFKA_3_4_1, directory, brokerLines);
   }
 
-  /** The same with another broker. */
+  /** Starts Apache ZooKeeper 3.9.6 and the given Apache Kafka release. */
   public static Pair stock(StockRelease kafka, Path directory, List<String> brokerLines) {
     return stock(kafka, directory, brokerLines, Jvm.LIGHT, Jvm.LIGHT);
   }
 
   /**
-   * The same with other JVM options. Both start at once: the broker waits for its ZooKeeper by
-   * itself.
+   * Starts the Apache servers with the given JVM options. They start in parallel, and the broker
+   * retries until ZooKeeper is up.
    */
   public static Pair stock(
       StockRelease kafkaRelease,
@@ -78,7 +79,10 @@ public record Pair(
     }
   }
 
-  /** A broker of a release that needs no ZooKeeper; there is none, and nothing at its port. */
+  /**
+   * Starts an Apache Kafka broker in KRaft mode. No ZooKeeper server is started, so the ZooKeeper
+   * port must not be used.
+   */
   public static Pair kraft(StockRelease release, Path directory, List<String> jvm) {
     int kafkaPort = Ports.free();
     int controllerPort = Ports.free();
@@ -88,12 +92,15 @@ public record Pair(
     return new Pair(both, both, controllerPort, kafkaPort, both.startTime());
   }
 
-  /** Ours, on the same files and directories; stock, where {@link CastellanProcess} is stock. */
+  /**
+   * Starts Castellan with the same files and directories as the Apache servers. Starts the Apache
+   * servers instead if {@link CastellanProcess} is configured to.
+   */
   public static Pair castellan(Path directory, List<String> brokerLines) {
     return castellan(directory, brokerLines, Jvm.LIGHT);
   }
 
-  /** The same with other JVM options, which a script that starts it would not take. */
+  /** Starts Castellan with the given JVM options. */
   public static Pair castellan(Path directory, List<String> brokerLines, List<String> jvm) {
     if (CastellanProcess.STOCK) {
       return stock(StockRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm);
@@ -105,7 +112,10 @@ public record Pair(
     return new Pair(both, both, zooKeeperPort, kafkaPort, both.startTime());
   }
 
-  /** Where each half keeps its files; {@link CastellanProcess#both} puts its own there too. */
+  /**
+   * Returns the directory for ZooKeeper's or the broker's files. {@link CastellanProcess#both} uses
+   * the same layout.
+   */
   static Path subdirectory(Path directory, String half) {
     try {
       return Files.createDirectories(directory.resolve(half));
@@ -114,17 +124,17 @@ public record Pair(
     }
   }
 
-  /** The address for {@code --bootstrap-server}. */
+  /** Returns the address for {@code --bootstrap-server}. */
   public String bootstrap() {
     return "127.0.0.1:" + kafkaPort;
   }
 
-  /** The address for {@code --zookeeper}. */
+  /** Returns the address for {@code --zookeeper}. */
   public String connect() {
     return "127.0.0.1:" + zooKeeperPort;
   }
 
-  /** Ends the broker first, which takes its leave of ZooKeeper. */
+  /** Stops the broker first, so that it can close its ZooKeeper session. */
   @Override
   public void close() {
     try (zooKeeper) {

@@ -11,11 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Free ports of 127.0.0.1, each handed out once.
+ * Allocates free ports on 127.0.0.1, each at most once.
  *
- * <p>They are drawn from below the range that Linux gives to outgoing connections (from 32768 on):
- * a port that is free now is not taken by some client socket before its server binds it, nor while
- * a killed server is down. Tests run in two processes side by side, each with a range of its own.
+ * <p>Ports are chosen below Linux's ephemeral range (32768 and up), so that a client socket cannot
+ * take one before its server binds it or while a killed server is down. The two parallel test JVMs
+ * use separate ranges.
  */
 public final class Ports {
   private static final int RANGE = 10_000;
@@ -25,7 +25,7 @@ public final class Ports {
 
   private Ports() {}
 
-  /** A port on which nothing listens. */
+  /** Returns an unused port. */
   public static int free() {
     for (int attempt = 0; attempt < 1_000; attempt++) {
       int port = ThreadLocalRandom.current().nextInt(FIRST, LAST);
@@ -33,10 +33,10 @@ public final class Ports {
         return port;
       }
     }
-    throw new IllegalStateException("no free port between " + FIRST + " and " + LAST);
+    throw new IllegalStateException("No free port between " + FIRST + " and " + LAST);
   }
 
-  /** How much higher these ports have to be so that nothing listens on any of them. */
+  /** Returns an offset that, added to each of the given ports, yields unused ports. */
   public static int offset(int... ports) {
     IntSummaryStatistics range = Arrays.stream(ports).summaryStatistics();
     for (int attempt = 0; attempt < 1_000; attempt++) {
@@ -48,7 +48,7 @@ public final class Ports {
         return offset;
       }
     }
-    throw new IllegalStateException("not so many free ports between " + FIRST + " and " + LAST);
+    throw new IllegalStateException("Not enough free ports between " + FIRST + " and " + LAST);
   }
 
   private static boolean isFree(int port) {

@@ -13,26 +13,29 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Asks a server, in its own protocol, whether it serves: what a client would see, not just an open
- * port.
+ * Checks that a server is ready by sending a request in its protocol, instead of only connecting to
+ * its port.
  */
 @FunctionalInterface
 public interface Probe {
-  /** How long connecting, or one read, may take. */
+  /** The timeout for connecting and for each read. */
   int TIMEOUT_MS = 2_000;
 
-  /** More than a broker without topics has to say. */
+  /** A limit well above the response size of a broker without topics. */
   int RESPONSE_LIMIT = 1 << 20;
 
-  /** Whether the server answered as one that serves; an exception means that it did not yet. */
+  /** Returns whether the server is ready. An exception means that it is not ready yet. */
   boolean answers() throws IOException;
 
-  /** A ZooKeeper server that names its mode in answer to {@code srvr}. */
+  /** Returns a probe that succeeds when ZooKeeper's {@code srvr} response reports a mode. */
   static Probe zooKeeper(int port) {
     return () -> fourLetterWord(port, "srvr").contains("Mode: ");
   }
 
-  /** A broker that answers ApiVersions v0 and, to Metadata v4, with at least one live broker. */
+  /**
+   * Returns a probe that succeeds when a broker responds to ApiVersions v0 and lists a live broker
+   * in Metadata v4.
+   */
   static Probe kafka(int port) {
     return () -> {
       try (Socket socket = connect(port)) {
@@ -40,8 +43,8 @@ public interface Probe {
         if (versions.readShort() != 0) {
           return false;
         }
-        // No topics, no creation of topics; the answer starts with the throttle time and the
-        // brokers.
+        // Request no topics and no auto-creation. The response starts with the throttle time and
+        // the broker count.
         DataInputStream metadata = call(socket, (short) 3, (short) 4, new byte[] {0, 0, 0, 0, 0});
         metadata.readInt();
         return metadata.readInt() > 0;
@@ -49,7 +52,7 @@ public interface Probe {
     };
   }
 
-  /** An HTTP server that answers a GET with status 200. */
+  /** Returns a probe that succeeds when an HTTP GET returns status 200. */
   static Probe http(int port, String path) {
     return () -> {
       HttpURLConnection connection =
@@ -61,12 +64,12 @@ public interface Probe {
     };
   }
 
-  /** Both of two. */
+  /** Returns a probe that succeeds when both probes do. */
   default Probe and(Probe other) {
     return () -> answers() && other.answers();
   }
 
-  /** The whole answer to one of ZooKeeper's four-letter words. */
+  /** Sends a ZooKeeper four-letter word and returns the full response. */
   static String fourLetterWord(int port, String word) throws IOException {
     try (Socket socket = connect(port)) {
       socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
@@ -81,7 +84,7 @@ public interface Probe {
     return socket;
   }
 
-  /** One request with header v1; returns the response's body. */
+  /** Sends a Kafka request with header version 1 and returns the response body. */
   private static DataInputStream call(Socket socket, short apiKey, short version, byte[] body)
       throws IOException {
     byte[] client = "probe".getBytes(StandardCharsets.US_ASCII);
@@ -100,7 +103,8 @@ public interface Probe {
     DataInputStream fields = new DataInputStream(new ByteArrayInputStream(response));
     int correlationId = fields.readInt();
     if (correlationId != apiKey) {
-      throw new IOException("correlation id: " + correlationId + " (expected: " + apiKey + ")");
+      throw new IOException(
+          "Unexpected correlation id: " + correlationId + " (expected: " + apiKey + ")");
     }
     return fields;
   }

@@ -6,16 +6,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * What a process has used.
+ * The CPU and memory usage of a process.
  *
- * @param cpu user and system time since its start
- * @param residentBytes its resident set now; 0 where the system has no {@code /proc}
+ * @param cpu the user and system time since the process started
+ * @param residentBytes the current resident set size, or 0 on systems without {@code /proc}
  */
 public record ProcessUsage(Duration cpu, long residentBytes) {
 
   /**
-   * The resident set of a process now, with each page that several processes share split among
-   * them: what may be summed over the processes of one machine. 0 where the system does not tell.
+   * Returns the proportional set size (PSS) of a process, or 0 if it is unavailable. Shared pages
+   * are divided among the processes that use them, so the values can be summed.
    */
   static long proportionalBytes(ProcessHandle process) {
     try {
@@ -25,7 +25,7 @@ public record ProcessUsage(Duration cpu, long residentBytes) {
     }
   }
 
-  /** Reads both now: from {@code /proc} where there is one, else what the JDK offers. */
+  /** Reads the current usage from {@code /proc}, falling back to the JDK's process information. */
   static ProcessUsage of(ProcessHandle process) {
     Path proc = Path.of("/proc", Long.toString(process.pid()));
     try {
@@ -37,14 +37,13 @@ public record ProcessUsage(Duration cpu, long residentBytes) {
   }
 
   /**
-   * proc(5): utime and stime are fields 14 and 15; the name in field 2 may hold spaces and
-   * parentheses.
+   * Parses utime and stime, fields 14 and 15 in proc(5). The process name in field 2 may contain
+   * spaces and parentheses.
    */
   private static Duration cpu(String stat) {
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     long ticks = Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
-    // USER_HZ, the unit of these fields, is 100 on every architecture that Linux presents to
-    // programs.
+    // These fields are in USER_HZ ticks, which Linux reports to programs as 100 per second.
     return Duration.ofMillis(ticks * 10);
   }
 

@@ -30,13 +30,16 @@ public record ReleasedBuild(String commit) {
 
   private static final List<String> MODULES = List.of("zk-protocol", "kafka-protocol", "server");
 
-  /** The directory with the release's classes and resources. */
+  /**
+   * Returns the directory with the release's classes and resources, compiling them on first use.
+   */
   public Path classes() {
     Path directory = Resources.classes().resolveSibling("release-" + commit);
     Path classes = directory.resolve("classes");
     try {
       Files.createDirectories(directory);
-      // The monitor excludes this JVM's threads, and the file lock the other test JVM.
+      // The monitor excludes other threads in this JVM, and the file lock excludes the other test
+      // JVM.
       synchronized (ReleasedBuild.class) {
         try (FileChannel file =
                 FileChannel.open(
@@ -72,12 +75,12 @@ public record ReleasedBuild(String commit) {
     return new Pair(process, process, zooKeeperPort, kafkaPort, process.startTime());
   }
 
-  /** The server's third-party jars. */
+  /** Returns the server's third-party jars. */
   public static List<Path> libraries() {
     return serverClassPath().filter(entry -> !isBuiltHere(entry)).toList();
   }
 
-  /** The jars or class directories of the version under test. */
+  /** Returns the jars or class directories of the version under test. */
   public static List<Path> currentClasses() {
     return serverClassPath().filter(ReleasedBuild::isBuiltHere).toList();
   }

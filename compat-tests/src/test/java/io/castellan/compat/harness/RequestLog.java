@@ -10,36 +10,42 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Which of Kafka's requests came by some ways, whoever sent them. Safe for all threads. */
+/**
+ * Records the API keys of the Kafka requests that pass through its proxies, from any sender.
+ * Thread-safe.
+ */
 public final class RequestLog {
   private final Set<ApiKey> apiKeys = ConcurrentHashMap.newKeySet();
   private final List<Wire> wires = new CopyOnWriteArrayList<>();
 
-  /** A way to a port of a server that speaks Kafka's protocol in plain text; closed with this. */
+  /** Starts a recording proxy to a plaintext Kafka port. The proxy is closed with this recorder. */
   public Wire wire(int target) {
     Wire wire = new Wire(target, Frames::new);
     wires.add(wire);
     return wire;
   }
 
-  /** What was asked for so far. */
+  /** Returns the API keys seen so far. */
   public Set<ApiKey> apiKeys() {
     return new TreeSet<>(apiKeys);
   }
 
-  /** All ways end. */
+  /** Closes all proxies. */
   public void close() {
     wires.forEach(Wire::close);
   }
 
-  /** The requests of one connection. Owned by the thread that carries them. */
+  /**
+   * Extracts the API keys from one connection's requests. Owned by the thread that forwards that
+   * connection.
+   */
   private final class Frames implements Wire.Ear {
     private static final int API_KEY_BYTES = 2;
 
-    /** The length of a frame and the API key, with which it begins. */
+    /** Accumulates the frame length and API key at the start of a request. */
     private final ByteBuffer head = ByteBuffer.allocate(Integer.BYTES + API_KEY_BYTES);
 
-    /** How many bytes of the frame are still to come. */
+    /** The number of bytes left in the current frame. */
     private int rest;
 
     @Override
@@ -55,7 +61,7 @@ public final class RequestLog {
           if (!head.hasRemaining()) {
             rest = head.getInt(0) - API_KEY_BYTES;
             int id = head.getShort(Integer.BYTES);
-            apiKeys.add(requireNonNull(ApiKey.forId(id), () -> "request " + id));
+            apiKeys.add(requireNonNull(ApiKey.forId(id), () -> "Unknown API key " + id));
             head.clear();
           }
         }

@@ -4,26 +4,27 @@ import java.net.URISyntaxException;
 import java.net.URL;
 import java.nio.file.Path;
 
-/** The files beside the harness' classes, which stock JVMs read under their own names. */
+/** Locates the harness's resources as files, so that their paths can be passed to other JVMs. */
 final class Resources {
   private Resources() {}
 
   /**
-   * The resource as a file; compat-tests runs from its directory of classes, never from a jar.
+   * Returns the path of a resource. compat-tests always runs from a class directory, never from a
+   * jar.
    *
-   * @param name relative to this package
-   * @throws IllegalStateException if there is none of that name
+   * @param name the resource name, relative to this package
+   * @throws IllegalStateException if the resource does not exist as a file
    */
   static Path file(String name) {
     URL url = Resources.class.getResource(name);
     if (url == null || !"file".equals(url.getProtocol())) {
       throw new IllegalStateException(
-          "resource: " + name + " (expected: a file beside " + Resources.class + ")");
+          "Resource not found: " + name + " (expected: a file next to " + Resources.class + ")");
     }
     return path(url);
   }
 
-  /** The directory of compat-tests' own classes. */
+  /** Returns the directory that contains this module's classes. */
   static Path classes() {
     return path(Resources.class.getProtectionDomain().getCodeSource().getLocation());
   }
@@ -32,7 +33,7 @@ final class Resources {
     try {
       return Path.of(url.toURI());
     } catch (URISyntaxException e) {
-      throw new IllegalStateException("not a file: " + url, e);
+      throw new IllegalStateException("Not a file URL: " + url, e);
     }
   }
 }

@@ -13,16 +13,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server in a process of its own, known by its handle: started, waited for in its protocol,
+ * A server running in a separate process, which can be started, probed for readiness, paused,
  * stopped or killed.
  *
- * <p>Its output goes to a file in its directory; the end of that file is part of every failure that
- * is reported here. A server that outlives the test's JVM does not exist: a shutdown hook ends it.
+ * <p>Its output goes to a file in its directory, and the end of that file is included in failure
+ * messages. A shutdown hook kills the server if the test JVM exits first.
  */
 public final class ServerProcess implements AutoCloseable {
   private static final Duration STOP_LIMIT = Waiting.patience(30);
 
-  /** The exit value of a process that SIGKILL ended. */
+  /** The exit code of a process that was killed by SIGKILL. */
   private static final int KILLED = 128 + 9;
 
   private final String name;
@@ -45,16 +45,14 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a server and returns once it serves.
+   * Starts a server and waits until it is ready.
    *
-   * @param name for messages
-   * @param command with arguments
-   * @param directory where its output is appended to {@code server.log}, and its working directory
-   * @param environment variables on top of our own
-   * @param ready what tells that it serves
-   * @param limit how long that may take
-   * @throws IllegalStateException if it ends or the limit passes first; the message holds the end
-   *     of its output
+   * @param name the name used in failure messages
+   * @param directory the working directory; output is appended to {@code server.log} in it
+   * @param environment variables to add to the inherited environment
+   * @param limit the maximum time to wait for readiness
+   * @throws IllegalStateException if the server exits or times out first; the message includes the
+   *     end of its output
    */
   public static ServerProcess start(
       String name,
@@ -70,9 +68,13 @@ public final class ServerProcess implements AutoCloseable {
     Thread endWithUs = new Thread(process::destroyForcibly, "end-" + name);
     Runtime.getRuntime().addShutdownHook(endWithUs);
     try {
-      Waiting.until(name + " to serve", limit, () -> !process.isAlive() || ready.answers());
+      Waiting.until(name + " to become ready", limit, () -> !process.isAlive() || ready.answers());
       if (!process.isAlive()) {
-        throw new IllegalStateException(name + " ended with " + process.exitValue());
+        throw new IllegalStateException(
+            name
+                + " ended with "
+                + process.exitValue()
+                + " as its exit status before it became ready");
       }
     } catch (IllegalStateException e) {
       process.destroyForcibly();
@@ -102,9 +104,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * From now on its end is an error unless we asked for it, and so is a complaint in its output.
+   * Makes an unexpected exit, or an unexpected error in the output, fail the test.
    *
-   * @return itself
+   * @return this process
    */
   ServerProcess heeding(Complaints heeded) {
     complaints = heeded;
@@ -112,9 +114,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * What the test does to the server makes it complain.
+   * Allows an error that the test causes on purpose.
    *
-   * @param regex found in lines of its output that are no error then
+   * @param regex matches the output lines to allow
    */
   public void expectComplaint(String regex) {
     Complaints heeded = complaints;
@@ -123,22 +125,23 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** The operating system's number of the process. */
   public long pid() {
     return process.pid();
   }
 
-  /** From its start to its first answer. */
+  /** Returns the time from the process's start until it was ready. */
   public Duration startTime() {
     return startTime;
   }
 
-  /** Whether it runs. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** All of its output so far, without that of servers that ran in the directory before it. */
+  /**
+   * Returns this process's output so far, excluding that of earlier processes in the same
+   * directory.
+   */
   public String output() {
     try (InputStream in = Files.newInputStream(log)) {
       in.skipNBytes(logStart);
@@ -148,31 +151,34 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** What the operating system counts for it. */
+  /** Returns the process's current CPU and memory usage. */
   public ProcessUsage usage() {
     return ProcessUsage.of(process.toHandle());
   }
 
-  /** Its resident memory, less what other processes account for of the pages they share. */
+  /**
+   * Returns the process's proportional set size: its resident memory, with shared pages divided
+   * among their users.
+   */
   public long proportionalBytes() {
     return ProcessUsage.proportionalBytes(process.toHandle());
   }
 
   /**
-   * Ends it as an init script would (SIGTERM), and waits for its end.
+   * Sends SIGTERM and waits for the process to exit.
    *
-   * @return how long it took
-   * @throws IllegalStateException if it does not end within 30 s
+   * @return the shutdown time
+   * @throws IllegalStateException if it does not exit within 30 s
    */
   public Duration stop() {
     long begun = System.nanoTime();
-    endAs("asked to stop");
+    endAs("stopped");
     process.destroy();
     if (!awaitEnd(STOP_LIMIT)) {
       process.destroyForcibly();
       throw new IllegalStateException(
           name
-              + " did not end within "
+              + " did not exit within "
               + STOP_LIMIT.toSeconds()
               + " s of SIGTERM\n"
               + Tail.of(log, 60));
@@ -185,26 +191,27 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Waits for it to end without being asked to, as is expected of it.
+   * Waits for a process that is expected to exit on its own.
    *
    * @return its exit code
-   * @throws IllegalStateException if it does not end within 30 s
+   * @throws IllegalStateException if it does not exit within 30 s
    */
   public int awaitExit() {
     endedByUs = true;
     if (!awaitEnd(STOP_LIMIT)) {
-      throw new IllegalStateException(name + " still runs\n" + Tail.of(log, 60));
+      throw new IllegalStateException(
+          name + " did not exit and is still running\n" + Tail.of(log, 60));
     }
     forget();
     return process.exitValue();
   }
 
-  /** SIGSTOP: no code of the server runs, and its connections stay open. */
+  /** Sends SIGSTOP, which freezes the server but leaves its connections open. */
   public void pause() {
     signal("STOP");
   }
 
-  /** SIGCONT: it goes on as if no time had passed. */
+  /** Sends SIGCONT, which resumes a paused server. */
   public void resume() {
     signal("CONT");
   }
@@ -216,7 +223,8 @@ public final class ServerProcess implements AutoCloseable {
               .inheritIO()
               .start();
       if (kill.waitFor() != 0) {
-        String state = process.isAlive() ? "it runs" : "exit code " + process.exitValue();
+        String state =
+            process.isAlive() ? "it is still running" : "exit code " + process.exitValue();
         throw new IllegalStateException(
             name + " could not be sent SIG" + signal + ", " + state + "\n" + Tail.of(log, 60));
       }
@@ -224,11 +232,15 @@ public final class ServerProcess implements AutoCloseable {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + name + " was sent SIG" + signal, e);
+      throw new IllegalStateException(
+          "Interrupted while " + name + " was being sent SIG" + signal, e);
     }
   }
 
-  /** kill -9, unless another process has done it: no code of the server runs when this returns. */
+  /**
+   * Sends SIGKILL and waits for the process to exit. It is not an error if another process has
+   * already killed it.
+   */
   public void kill() {
     if (process.isAlive() || process.exitValue() != KILLED) {
       endAs("killed");
@@ -242,9 +254,10 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Stops it if it still runs.
+   * Stops the server if it is still running.
    *
-   * @throws IllegalStateException if it is one of ours and has ended by itself, or complained
+   * @throws IllegalStateException if it is a Castellan process that exited unexpectedly or logged
+   *     unexpected errors
    */
   @Override
   public void close() {
@@ -261,7 +274,7 @@ public final class ServerProcess implements AutoCloseable {
       forget();
       throw new IllegalStateException(
           name
-              + " ended by itself with "
+              + " exited unexpectedly with status "
               + process.exitValue()
               + " before it was "
               + what
@@ -275,7 +288,7 @@ public final class ServerProcess implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(endWithUs);
     } catch (IllegalStateException shuttingDown) {
-      // The hook is running already, and ends a process that has ended.
+      // The JVM is shutting down. The hook is harmless, because the process has already exited.
     }
   }
 
@@ -284,7 +297,7 @@ public final class ServerProcess implements AutoCloseable {
       return process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + name + " ended", e);
+      throw new IllegalStateException("Interrupted while waiting for " + name + " to exit", e);
     }
   }
 }

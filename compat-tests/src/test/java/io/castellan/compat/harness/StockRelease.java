@@ -7,11 +7,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A published release of ZooKeeper, Kafka or Curator, as the jars that make up its class path.
+ * A published release of Apache ZooKeeper, Kafka or Curator, defined by the jars on its class path.
  *
- * <p>The jars are named one by one in {@code releases/<id>.jars}, not derived from a POM: what a
- * test runs is then the same on every machine and every day, and nothing is downloaded when the
- * local repository has them.
+ * <p>The jars are listed in {@code releases/<id>.jars} instead of being resolved from a POM. Tests
+ * are therefore reproducible, and nothing is downloaded if the local repository has the jars.
  */
 public enum StockRelease {
   ZOOKEEPER_3_4_14("zookeeper", "3.4.14"),
@@ -23,7 +22,10 @@ public enum StockRelease {
   ZOOKEEPER_3_9_6("zookeeper", "3.9.6"),
   KAFKA_0_8_2_2("kafka", "0.8.2.2"),
   KAFKA_0_9_0_1("kafka", "0.9.0.1"),
-  /** It asks for the broker's versions, and wants the newest that it knows itself, or none. */
+  /**
+   * This release queries the broker's API versions but can only use its own latest version of each
+   * API.
+   */
   KAFKA_0_10_0_1("kafka", "0.10.0.1"),
   KAFKA_0_10_2_2("kafka", "0.10.2.2"),
   KAFKA_0_11_0_3("kafka", "0.11.0.3"),
@@ -33,22 +35,21 @@ public enum StockRelease {
   KAFKA_2_7_2("kafka", "2.7.2"),
   KAFKA_3_4_1("kafka", "3.4.1"),
   KAFKA_3_9_2("kafka", "3.9.2"),
-  /** The newest clients and server; its tools are 4.3.1's, the newest that were published. */
+  /** The latest clients and broker. The tools are from 4.3.1, the latest that were published. */
   KAFKA_4_4_0("kafka", "4.4.0"),
-  /** Kafka Streams, on the client library of its release. */
+  /** Kafka Streams, with the client library of the same release. */
   STREAMS_2_7_2("streams", "2.7.2"),
   STREAMS_3_4_1("streams", "3.4.1"),
   STREAMS_3_9_2("streams", "3.9.2"),
   STREAMS_4_4_0("streams", "4.4.0"),
   /**
-   * Kafka Connect with its file connectors, and MirrorMaker 2, which is made of it; those of 4.4.0
-   * were not published.
+   * Kafka Connect, with its file connectors and MirrorMaker 2. The 4.4.0 jars were not published.
    */
   CONNECT_2_7_2("connect", "2.7.2"),
   CONNECT_3_4_1("connect", "3.4.1"),
   CONNECT_3_9_2("connect", "3.9.2"),
   CONNECT_4_3_1("connect", "4.3.1"),
-  /** Curator's recipes, on the client of ZooKeeper 3.9.6. */
+  /** Curator's recipes, with the ZooKeeper 3.9.6 client. */
   CURATOR_5_9_0("curator", "5.9.0");
 
   private final String product;
@@ -59,7 +60,10 @@ public enum StockRelease {
     this.version = version;
   }
 
-  /** The ZooKeeper releases, oldest first; 3.8, which is close to 3.9, in the full matrix only. */
+  /**
+   * Returns the ZooKeeper releases to test, oldest first. 3.8 is similar to 3.9 and is only in the
+   * full matrix.
+   */
   public static List<StockRelease> zookeeper() {
     return Matrix.isFull()
         ? List.of(
@@ -67,12 +71,15 @@ public enum StockRelease {
         : List.of(ZOOKEEPER_3_4_14, ZOOKEEPER_3_5_7, ZOOKEEPER_3_6_3, ZOOKEEPER_3_9_6);
   }
 
-  /** The releases of Kafka Connect, oldest first. */
+  /** Returns the Kafka Connect releases to test, oldest first. */
   public static List<StockRelease> connect() {
     return List.of(CONNECT_2_7_2, CONNECT_3_4_1, CONNECT_3_9_2, CONNECT_4_3_1);
   }
 
-  /** The releases whose shells are tried: the last of each line that is still met, oldest first. */
+  /**
+   * Returns the releases whose zkCli is tested: the last of each release line still in use, plus
+   * two more in the full matrix.
+   */
   public static List<StockRelease> zooKeeperShells() {
     List<StockRelease> releases =
         new ArrayList<>(
@@ -88,7 +95,10 @@ public enum StockRelease {
     return releases;
   }
 
-  /** The Kafka releases whose clients meet in the matrix, oldest first: all, or a slice of them. */
+  /**
+   * Returns the Kafka releases whose clients are tested, oldest first. Outside the full matrix this
+   * is a sample.
+   */
   public static List<StockRelease> kafkaClients() {
     return Matrix.isFull()
         ? List.of(
@@ -107,8 +117,8 @@ public enum StockRelease {
   }
 
   /**
-   * The Kafka releases whose every tool is compared with stock's, oldest first: five, or the first,
-   * the middle and the last.
+   * Returns the Kafka releases whose tools are run against both Castellan and Apache Kafka, oldest
+   * first: five in the full matrix, otherwise three.
    */
   public static List<StockRelease> kafka() {
     return Matrix.isFull()
@@ -116,20 +126,20 @@ public enum StockRelease {
         : List.of(KAFKA_2_7_2, KAFKA_3_4_1, KAFKA_4_4_0);
   }
 
-  /** For example {@code 3.4.1}. */
+  /** Returns the version, such as {@code 3.4.1}. */
   public String version() {
     return version;
   }
 
   /**
-   * For example {@code kafka-3.4.1}: the name of the list of its jars, of its directories, of its
+   * Returns an id such as {@code kafka-3.4.1}, which names the release's jar list, directories and
    * log.
    */
   public String id() {
     return product + "-" + version;
   }
 
-  /** Whether this release's version is at least {@code major.minor}. */
+  /** Returns whether this release's version is at least {@code major.minor}. */
   public boolean isAtLeast(int major, int minor) {
     String[] parts = version.split("\\.", 3);
     int ownMajor = Integer.parseInt(parts[0]);
@@ -137,25 +147,25 @@ public enum StockRelease {
   }
 
   /**
-   * The jars of this release in class path order, fetched through Maven when they are not yet in
-   * the local repository.
+   * Returns this release's jars in class path order, downloading any that are missing from the
+   * local Maven repository.
    *
-   * @throws IllegalStateException if they cannot be had; the message holds Maven's own
+   * @throws IllegalStateException if the download fails; the message includes Maven's output
    */
   public List<Path> jars() {
     return LocalRepository.INSTANCE.jars("releases/" + id() + ".jars");
   }
 
-  /** {@link #jars()} joined for {@code java -cp}. */
+  /** Returns {@link #jars()} joined into a class path. */
   public String classPath() {
     return jars().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
   }
 
   /**
-   * What a JVM of this release needs besides its class path.
+   * Returns the JVM options that this release needs in addition to its class path.
    *
-   * @param logLevel of the stock code, which logs to standard error: {@code ERROR}, {@code WARN},
-   *     {@code INFO}
+   * @param logLevel the level at which the release logs to standard error: {@code ERROR}, {@code
+   *     WARN} or {@code INFO}
    */
   public List<String> jvmFlags(String logLevel) {
     List<String> flags = new ArrayList<>();
@@ -166,10 +176,9 @@ public enum StockRelease {
     flags.add("-Dlog4j2.disableJmx=true");
     flags.add("-Dzookeeper.jmx.log4j.disable=true");
     if (this == ZOOKEEPER_3_4_14) {
-      // ZOOKEEPER-3779: the 3.4.14 client takes the host name from InetSocketAddress.toString(),
-      // which JDK 14
-      // began to end in "/<unresolved>". A hosts file that knows such names lets the untouched jar
-      // run.
+      // ZOOKEEPER-3779: the 3.4.14 client parses the host name from InetSocketAddress.toString(),
+      // which ends in "/<unresolved>" since JDK 14. A hosts file with such names lets the
+      // unmodified jar work.
       flags.add("-Djdk.net.hosts.file=" + Resources.file("hosts-zookeeper-3.4.14"));
     }
     return flags;

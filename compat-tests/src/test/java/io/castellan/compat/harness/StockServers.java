@@ -11,36 +11,39 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stock servers on 127.0.0.1, configured like a distribution's defaults except for places and
- * ports.
+ * Starts Apache ZooKeeper and Kafka servers on 127.0.0.1, with mostly default configs apart from
+ * directories and ports.
  */
 public final class StockServers {
-  /** A stock broker takes a minute to start where many others need the processors too. */
+  /** An Apache Kafka broker can take a minute to start on a heavily loaded machine. */
   private static final Duration START_LIMIT = Duration.ofMinutes(3);
 
-  /** Any will do. */
+  /** An arbitrary KRaft cluster id. */
   private static final String CLUSTER_ID = "Q2FzdGVsbGFuLUJlbmNoLQ";
 
   private StockServers() {}
 
-  /** {@link #zooKeeper(StockRelease, Path, int, List, List)} with {@link Jvm#LIGHT} flags. */
+  /**
+   * Calls {@link #zooKeeper(StockRelease, Path, int, List, List)} with the {@link Jvm#LIGHT}
+   * options.
+   */
   public static ServerProcess zooKeeper(
       StockRelease release, Path directory, int port, String... lines) {
     return zooKeeper(release, directory, port, List.of(lines), Jvm.LIGHT);
   }
 
   /**
-   * A standalone ZooKeeper, its {@code dataDir} in {@code directory/data}: what stands there is
-   * opened.
+   * Starts a ZooKeeper server with {@code dataDir} at {@code directory/data}, using any existing
+   * data.
    *
-   * @param lines further lines of its zoo.cfg
+   * @param lines additional zoo.cfg lines
    */
   public static ServerProcess zooKeeper(
       StockRelease release, Path directory, int port, List<String> lines, List<String> jvm) {
     return zooKeeper(release, zooCfg(directory, port, lines), port, jvm);
   }
 
-  /** The same with a zoo.cfg that is there, which the server may have written to by itself. */
+  /** Starts a ZooKeeper server from an existing zoo.cfg, which the server may have rewritten. */
   public static ServerProcess zooKeeper(
       StockRelease release, Path zooCfg, int port, List<String> jvm) {
     List<String> flags = new ArrayList<>(jvm);
@@ -58,17 +61,20 @@ public final class StockServers {
         START_LIMIT);
   }
 
-  /** {@link #kafka(StockRelease, Path, int, String, List, List)} with {@link Jvm#LIGHT} flags. */
+  /**
+   * Calls {@link #kafka(StockRelease, Path, int, String, List, List)} with the {@link Jvm#LIGHT}
+   * options.
+   */
   public static ServerProcess kafka(
       StockRelease release, Path directory, int port, String zooKeeperConnect, String... lines) {
     return kafka(release, directory, port, zooKeeperConnect, List.of(lines), Jvm.LIGHT);
   }
 
   /**
-   * A broker of a release that still runs on ZooKeeper (up to 3.9), its {@code log.dirs} in {@code
-   * directory/logs}: what stands there is opened.
+   * Starts a ZooKeeper-mode broker (Kafka 3.9 or older) with {@code log.dirs} at {@code
+   * directory/logs}, using any existing data.
    *
-   * @param lines further lines of its server.properties
+   * @param lines additional server.properties lines
    */
   public static ServerProcess kafka(
       StockRelease release,
@@ -93,10 +99,10 @@ public final class StockServers {
   }
 
   /**
-   * A broker that is its own controller (KRaft, combined mode), with its {@code log.dirs} in {@code
-   * directory/logs}, which is formatted unless it is there.
+   * Starts a broker in KRaft combined mode with {@code log.dirs} at {@code directory/logs},
+   * formatting the directory if it does not exist.
    *
-   * @param controllerPort a second port, which only the server itself uses
+   * @param controllerPort the controller listener's port, used only by the server itself
    */
   public static ServerProcess kraft(
       StockRelease release, Path directory, int port, int controllerPort, List<String> jvm) {
@@ -140,17 +146,18 @@ public final class StockServers {
   }
 
   /**
-   * Starts a program of a release that runs until it is stopped, such as a worker of Connect.
+   * Starts a long-running program from a release, such as a Connect worker.
    *
-   * @param directory where it runs and logs
-   * @param ready what tells that it does its work
+   * @param directory the working directory, which also holds its log
    */
   public static ServerProcess program(
       StockRelease release, String mainClass, List<String> arguments, Path directory, Probe ready) {
     return program(release, release.classPath(), mainClass, arguments, directory, ready);
   }
 
-  /** The same with a main class of compat-tests itself, which need not say when it is ready. */
+  /**
+   * Starts a main class of this module on a release's class path, without waiting for readiness.
+   */
   public static ServerProcess program(
       StockRelease release, Class<?> mainClass, List<String> arguments, Path directory) {
     String classPath = release.classPath() + File.pathSeparator + Resources.classes();
@@ -193,17 +200,22 @@ public final class StockServers {
               .waitFor();
       if (status != 0) {
         throw new IllegalStateException(
-            release.id() + " format: exit code " + status + "\n" + Tail.of(log, 40));
+            release.id()
+                + " storage format failed with exit code "
+                + status
+                + "\n"
+                + Tail.of(log, 40));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while " + release.id() + " formatted", e);
+      throw new IllegalStateException(
+          "Interrupted while formatting storage for " + release.id(), e);
     }
   }
 
-  /** Writes the zoo.cfg of a standalone server, for stock and for ours alike. */
+  /** Writes a standalone server's zoo.cfg, for either Apache ZooKeeper or Castellan. */
   static Path zooCfg(Path directory, int port, List<String> lines) {
     List<String> all =
         new ArrayList<>(
@@ -219,7 +231,7 @@ public final class StockServers {
     return write(directory.resolve("zoo.cfg"), all);
   }
 
-  /** Writes the server.properties of a single broker, for stock and for ours alike. */
+  /** Writes a single broker's server.properties, for either Apache Kafka or Castellan. */
   static Path serverProperties(
       Path directory, int port, String zooKeeperConnect, List<String> lines) {
     List<String> all =
@@ -232,8 +244,8 @@ public final class StockServers {
                 "zookeeper.connect=" + zooKeeperConnect,
                 "zookeeper.connection.timeout.ms=18000",
                 "offsets.topic.replication.factor=1",
-                // Fifty partitions, the default, are fifty directories to make before the first
-                // group answers.
+                // The default of 50 partitions would delay the first group request while their
+                // directories are created.
                 "offsets.topic.num.partitions=5",
                 "transaction.state.log.replication.factor=1",
                 "transaction.state.log.min.isr=1",
@@ -242,7 +254,7 @@ public final class StockServers {
     return write(directory.resolve("server.properties"), all);
   }
 
-  /** Writes a file of settings or the like; returns it. */
+  /** Writes lines to a file, such as a config file, and returns its path. */
   public static Path write(Path file, List<String> lines) {
     try {
       return Files.write(file, lines);

@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Standard output and standard error that go to whichever tool the writing thread belongs to.
+ * Routes standard output and standard error to the tool that the writing thread belongs to.
  *
- * <p>Threads that an earlier tool left behind still write to that tool's buffers, which nobody
- * reads any more; threads of the host itself write to the host's standard error.
+ * <p>Output from threads that a finished tool left running is discarded. Output from the host's own
+ * threads goes to the host's standard error.
  */
 final class StreamRouter extends OutputStream {
   private final boolean error;
@@ -20,7 +20,7 @@ final class StreamRouter extends OutputStream {
     this.host = host;
   }
 
-  /** Replaces both streams; returns the new standard output. */
+  /** Replaces {@code System.out} and {@code System.err}, and returns the new standard output. */
   static PrintStream install(PrintStream host) {
     PrintStream out = new PrintStream(new StreamRouter(false, host), true, StandardCharsets.UTF_8);
     System.setOut(out);

@@ -6,17 +6,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The end of a log, for the message of a failure. */
+/** Reads the end of a log file, for use in failure messages. */
 final class Tail {
   private Tail() {}
 
-  /** The last {@code lines} lines of {@code file}, or a line that says why there are none. */
+  /** Returns the last {@code lines} lines of {@code file}, or the reason that it cannot be read. */
   static String of(Path file, int lines) {
     try {
       List<String> all = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
       return String.join("\n", all.subList(Math.max(0, all.size() - lines), all.size()));
     } catch (IOException e) {
-      return "(no log: " + e + ")";
+      return "(cannot read log: " + e + ")";
     }
   }
 }

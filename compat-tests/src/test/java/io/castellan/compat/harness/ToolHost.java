@@ -14,16 +14,15 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * The main class of a JVM that runs stock tools on request, one at a time.
+ * The main class of a JVM that runs Apache tools on request, one at a time.
  *
- * <p>Requests come on its standard input and answers leave on its standard output, in the form that
- * {@link ToolRequest} and {@link ToolRun} write. Its one argument is the class path of the release.
- * The end of the input ends it.
+ * <p>It reads {@link ToolRequest}s from standard input and writes {@link ToolRun}s to standard
+ * output. Its only argument is the release's class path.
  */
 final class ToolHost {
   private ToolHost() {}
 
-  /** Serves until standard input ends. */
+  /** Runs tools until standard input is closed. */
   public static void main(String[] args) throws IOException {
     DataInputStream requests = new DataInputStream(System.in);
     DataOutputStream answers = new DataOutputStream(System.out);
@@ -51,8 +50,7 @@ final class ToolHost {
     return urls.toArray(URL[]::new);
   }
 
-  // The security manager is deprecated for removal, and gone in JDK 24: ToolRunner starts a JVM per
-  // tool there.
+  // The security manager is deprecated for removal, and is unavailable from JDK 24.
   @SuppressWarnings("removal")
   private static void trapExit() {
     System.setSecurityManager(

@@ -7,18 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One run of a tool.
+ * A request to run one tool.
  *
- * @param mainClass of the tool
- * @param arguments of its command line
- * @param input the lines of its standard input; it sees the end of the input after the last
- * @param echo whether the output is what a terminal would show: each line of input when the tool
- *     asks for it, and both output streams in one
- * @param limitMs after which the run counts as hung
+ * @param input the lines of the tool's standard input, followed by end of file
+ * @param echo whether to capture output as a terminal would show it, with input lines echoed as
+ *     they are read and both output streams merged
+ * @param limitMs the time after which the tool is considered hung
  */
 record ToolRequest(
     String mainClass, List<String> arguments, List<String> input, boolean echo, long limitMs) {
-  /** Precedes each request, so that the end of the input is told from a request. */
+  /** The byte that precedes each request, to distinguish a request from the end of the input. */
   static final int MARK = 'R';
 
   static ToolRequest read(DataInputStream in) throws IOException {

@@ -7,16 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What one run of a tool did.
+ * The result of running a tool.
  *
- * @param exitCode of its process, or {@link #HUNG}
- * @param out its standard output
- * @param err its standard error: mostly its log
- * @param events what it wrote from threads that deliver events (ZooKeeper's client prints watches
- *     from one), apart because its place among the rest is a matter of chance
+ * @param exitCode the exit code, or {@link #HUNG}
+ * @param out the standard output
+ * @param err the standard error, which is mostly log output
+ * @param events the output of ZooKeeper's event thread, which prints watch events. It is kept
+ *     separate because its order relative to other output is nondeterministic
  */
 public record ToolRun(int exitCode, String out, String err, String events) {
-  /** Stands for the exit code of a tool that had to be given up. */
+  /** The exit code reported for a tool that timed out. */
   public static final int HUNG = -1;
 
   static ToolRun read(DataInputStream in) throws IOException {
@@ -30,7 +30,7 @@ public record ToolRun(int exitCode, String out, String err, String events) {
     text(out, events);
   }
 
-  /** The lines of the standard output. */
+  /** Returns the lines of the standard output. */
   public List<String> lines() {
     return out.lines().toList();
   }

@@ -16,16 +16,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tools of one stock release, run one at a time in a JVM that serves many runs.
+ * Runs the tools of one Apache release, one at a time, in a shared JVM.
  *
- * <p>The JVM starts with the first run, and again after one that hung. It needs the security
- * manager of JDK 17 to survive a tool's exit; the stock releases need a JDK of that age themselves.
+ * <p>The JVM starts on the first run and restarts after a run that hangs. It relies on JDK 17's
+ * security manager to survive a tool's exit; the Apache releases also need a JDK of that age.
  */
 public final class ToolRunner implements AutoCloseable {
   private static final Duration TOOL_LIMIT = Waiting.patience(60);
   private static final Duration LOAD_LIMIT = Duration.ofMinutes(10);
 
-  /** Light beside the servers, and quick: no code runs long enough to be worth compiling well. */
+  /**
+   * JVM options for fast startup and low resource use. Tools do not run long enough to benefit from
+   * the optimizing compiler.
+   */
   private static final List<String> TOOL_JVM =
       List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
 
@@ -38,7 +41,7 @@ public final class ToolRunner implements AutoCloseable {
   private final Duration limit;
   private @Nullable Host host;
 
-  /** Tools of {@code release}, by their main classes. */
+  /** Creates a runner for the tools of {@code release}. */
   public ToolRunner(StockRelease release) {
     this(release, "", TOOL_JVM, TOOL_LIMIT);
   }
@@ -52,30 +55,33 @@ public final class ToolRunner implements AutoCloseable {
   }
 
   /**
-   * Also runs main classes of compat-tests itself that are written against the release's clients.
+   * Returns a runner that can also run this module's main classes against the release's client
+   * libraries.
    */
   public static ToolRunner withOwnClients(StockRelease release) {
     return new ToolRunner(release, File.pathSeparator + Resources.classes(), TOOL_JVM, TOOL_LIMIT);
   }
 
-  /** The same, in a JVM that can keep a server busy, and for up to ten minutes. */
+  /**
+   * Returns a runner like {@link #withOwnClients}, with a JVM sized for load generation and a
+   * ten-minute timeout.
+   */
   public static ToolRunner forLoad(StockRelease release) {
     return new ToolRunner(release, File.pathSeparator + Resources.classes(), LOAD_JVM, LOAD_LIMIT);
   }
 
-  /** The same tools in a JVM with further options. */
+  /** Returns a copy of this runner with additional JVM options. */
   public ToolRunner with(List<String> options) {
     List<String> all = new ArrayList<>(jvm);
     all.addAll(options);
     return new ToolRunner(release, extraClassPath, all, limit);
   }
 
-  /** The process in which the tools run; started now if it was not. */
+  /** Returns the process id of the tool JVM, starting it if necessary. */
   public long pid() {
     return running().process.pid();
   }
 
-  /** The release whose tools these are. */
   public StockRelease release() {
     return release;
   }
@@ -85,14 +91,14 @@ public final class ToolRunner implements AutoCloseable {
     return run(tool.mainClass(release), List.of(arguments), List.of(), false);
   }
 
-  /** Runs a tool that reads these lines. */
+  /** Runs a tool with the given lines as its standard input. */
   public ToolRun runWithInput(StockTool tool, List<String> input, String... arguments) {
     return run(tool.mainClass(release), List.of(arguments), input, false);
   }
 
   /**
-   * Runs an interactive tool: its output is what a terminal would show, standard error included,
-   * each line of input after {@code "> "} where the tool asked for it.
+   * Runs an interactive tool and captures its output as a terminal would show it. Standard error is
+   * included, and each input line is echoed after {@code "> "} when the tool reads it.
    */
   public ToolRun converse(StockTool tool, List<String> input, String... arguments) {
     return run(tool.mainClass(release), List.of(arguments), input, true);
@@ -101,7 +107,7 @@ public final class ToolRunner implements AutoCloseable {
   /**
    * Runs a main class.
    *
-   * @return what it did; {@link ToolRun#HUNG} as its exit code if it did not end in time
+   * @return the result, with exit code {@link ToolRun#HUNG} if the run timed out
    */
   public ToolRun run(String mainClass, List<String> arguments, List<String> input, boolean echo) {
     ToolRequest request = new ToolRequest(mainClass, arguments, input, echo, limit.toMillis());
@@ -115,7 +121,7 @@ public final class ToolRunner implements AutoCloseable {
     } catch (IOException e) {
       String log = Tail.of(running.log, 40);
       close();
-      throw new UncheckedIOException(release.id() + " tool host ended: " + log, e);
+      throw new UncheckedIOException(release.id() + " tool host JVM exited: " + log, e);
     }
   }
 
@@ -134,7 +140,7 @@ public final class ToolRunner implements AutoCloseable {
     }
   }
 
-  /** The JVM. */
+  /** A running {@link ToolHost} JVM and its streams. */
   private record Host(
       Process process, DataOutputStream requests, DataInputStream answers, Path log) {
     static Host start(StockRelease release, String extraClassPath, List<String> jvm) {
@@ -142,7 +148,8 @@ public final class ToolRunner implements AutoCloseable {
       flags.addAll(
           List.of(
               "-Xshare:auto",
-              // Every run loads its classes anew; they come from published jars.
+              // Skip bytecode verification: every run reloads its classes, and they come from
+              // published jars.
               "-XX:+UnlockDiagnosticVMOptions",
               "-XX:-BytecodeVerificationRemote",
               "-Djava.security.manager=allow",

@@ -3,18 +3,18 @@ package io.castellan.compat.harness;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Compares what two servers gave, command by command. */
+/** Compares command-by-command transcripts from an Apache server and from Castellan. */
 public final class Transcripts {
   private static final int SHOWN = 12;
 
   private Transcripts() {}
 
   /**
-   * Passes if both are equal.
+   * Asserts that two transcripts are equal.
    *
-   * @param prompt what a line starts with that shows a command; what follows, up to the next, is
-   *     its answer
-   * @throws AssertionError that shows each command whose answers differ, and both answers
+   * @param prompt the prefix of a command line; the text up to the next prompt is that command's
+   *     output
+   * @throws AssertionError listing the commands whose outputs differ, with both outputs
    */
   public static void assertEqual(String prompt, String expected, String actual) {
     if (expected.equals(actual)) {
@@ -27,14 +27,14 @@ public final class Transcripts {
       String w = i < wanted.size() ? wanted.get(i) : "(nothing)";
       String g = i < got.size() ? got.get(i) : "(nothing)";
       if (!w.equals(g)) {
-        differences.add("stock:\n" + w.indent(2) + "ours:\n" + g.indent(2));
+        differences.add("Apache:\n" + w.indent(2) + "Castellan:\n" + g.indent(2));
       }
     }
     throw new AssertionError(
         differences.size()
             + " of "
             + wanted.size()
-            + " answers differ\n"
+            + " command outputs differ\n"
             + String.join("\n", differences.subList(0, Math.min(SHOWN, differences.size()))));
   }
 

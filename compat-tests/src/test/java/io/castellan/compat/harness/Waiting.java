@@ -4,37 +4,40 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for a condition, never for a time. */
+/** Polls for a condition with a timeout, so that tests need no fixed sleeps. */
 public final class Waiting {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** A machine that has little time for tests needs more of it. */
+  /** A multiplier for all timeouts, for slow or heavily loaded machines. */
   private static final int PATIENCE = Integer.getInteger("castellan.patience", 1);
 
   private Waiting() {}
 
   /**
-   * How long to wait for something that is not looked for with {@link #until}.
+   * Returns a timeout scaled by {@code castellan.patience}, for waits that do not use {@link
+   * #until}.
    *
-   * @param seconds that do on a machine without much else to do; times {@code castellan.patience}
+   * @param seconds the timeout that is enough on an idle machine
    */
   public static Duration patience(int seconds) {
     return Duration.ofSeconds((long) seconds * PATIENCE);
   }
 
-  /** Something that may not hold yet, or not answer yet. */
+  /** A condition to poll, which may throw while it is not yet true. */
   @FunctionalInterface
   public interface Condition {
-    /** Whether it holds; an exception counts as not yet, and is named if the deadline passes. */
+    /**
+     * Returns whether the condition is true. An exception counts as false and is reported if the
+     * wait times out.
+     */
     boolean holds() throws Exception;
   }
 
   /**
-   * Returns as soon as {@code condition} holds.
+   * Waits until {@code condition} is true.
    *
-   * @param limit how long that may take, times {@code castellan.patience}
-   * @throws IllegalStateException if it does not within {@code limit}: names {@code what} and the
-   *     last exception
+   * @param limit the timeout, which is scaled by {@code castellan.patience}
+   * @throws IllegalStateException on timeout, with the description and the last exception
    */
   public static void until(String what, Duration limit, Condition condition) {
     long deadline = System.nanoTime() + limit.toNanos() * PATIENCE;
@@ -51,6 +54,6 @@ public final class Waiting {
       LockSupport.parkNanos(PAUSE_NANOS);
     } while (System.nanoTime() < deadline && !Thread.currentThread().isInterrupted());
     throw new IllegalStateException(
-        "not within " + limit.toMillis() * PATIENCE + " ms: " + what, last);
+        "Timed out after " + limit.toMillis() * PATIENCE + " ms waiting for: " + what, last);
   }
 }

@@ -14,19 +14,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A port of 127.0.0.1 that leads to another one, until it is cut: then what is on its way is lost,
- * and nothing gets through any more, in one direction or in neither, though both sides still seem
- * to be connected. That is what a broken network looks like, and not what a dead server looks like.
+ * A TCP proxy on 127.0.0.1 that can silently drop traffic in one or both directions while the
+ * connections stay open. This simulates a network partition, as opposed to a crashed server.
  */
 public final class Wire implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** Hears what is sent to the end of a wire on one connection. */
+  /** Observes the bytes that one connection sends to the target. */
   @FunctionalInterface
   interface Ear {
-    /** The next {@code count} bytes, which stand at the start of {@code bytes}. */
+    /** Called with the next {@code count} bytes, at the start of {@code bytes}. */
     void hear(byte[] bytes, int count);
   }
 
@@ -37,15 +36,15 @@ public final class Wire implements AutoCloseable {
   private volatile boolean cutThere;
   private volatile boolean cutBack;
 
-  /** A wire to a port, whether somebody listens there or not. */
+  /** Starts a proxy to a port, which need not be listening yet. */
   public Wire(int target) {
     this(target, () -> (bytes, count) -> {});
   }
 
   /**
-   * The same, and somebody listens.
+   * Starts a proxy that reports the traffic sent to the target.
    *
-   * @param ears one for each connection
+   * @param ears supplies one listener per connection
    */
   Wire(int target, Supplier<Ear> ears) {
     this.target = target;
@@ -58,26 +57,23 @@ public final class Wire implements AutoCloseable {
     start("accept", this::accept);
   }
 
-  /** Where it begins. */
+  /** Returns the port that the proxy listens on. */
   public int port() {
     return listener.getLocalPort();
   }
 
-  /** From now on nothing gets through. */
+  /** Starts dropping traffic in both directions. */
   public void cut() {
     cutThere = true;
     cutBack = true;
   }
 
-  /** From now on nothing comes back: who is at its end hears everything, and is not heard. */
+  /** Starts dropping traffic from the target. The target still receives everything sent to it. */
   public void cutAnswers() {
     cutBack = true;
   }
 
-  /**
-   * From now on new connections get through. Those that were there have lost something, and are
-   * reset.
-   */
+  /** Stops dropping traffic. Existing connections may have lost data, so they are closed. */
   public void mend() {
     sockets.forEach(Wire::close);
     cutThere = false;
@@ -94,7 +90,7 @@ public final class Wire implements AutoCloseable {
         }
       }
     } catch (IOException closed) {
-      // nobody needs it any more
+      // The proxy was closed.
     }
   }
 
@@ -112,8 +108,8 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * Whoever connects to a wire seems to have reached its end: so it is held for a while if nobody
-   * listens there yet, instead of being refused as it would have been at the end itself.
+   * Connects to the target, retrying for a while if it is not listening yet. The client's
+   * connection has already been accepted, so it can no longer be refused.
    */
   private Socket reachTarget() throws IOException {
     long untilNanos = System.nanoTime() + PATIENCE_NANOS;
@@ -141,7 +137,7 @@ public final class Wire implements AutoCloseable {
         }
       }
     } catch (IOException reset) {
-      // the other side hears of it below
+      // Handled below like end of stream.
     }
     if (!cutThere && !cutBack) {
       close(from);
@@ -150,7 +146,7 @@ public final class Wire implements AutoCloseable {
   }
 
   private void start(String what, Runnable task) {
-    Thread thread = new Thread(task, "wire-" + what + "-" + target);
+    Thread thread = new Thread(task, "proxy-" + what + "-" + target);
     thread.setDaemon(true);
     thread.start();
   }

@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A temporary directory with a subdirectory for each server, deleted when it is closed; set the
- * system property {@code castellan.keep} to keep them.
+ * A temporary directory with one subdirectory per server, deleted on close unless the {@code
+ * castellan.keep} system property is set.
  */
 public final class Workspace implements AutoCloseable {
   private final Path root;
   private final AtomicInteger count = new AtomicInteger();
 
-  /** Makes the directory; {@code name} is only there to recognise it by. */
+  /** Creates the directory, with {@code name} in its file name for easier identification. */
   public Workspace(String name) {
     try {
       root = Files.createTempDirectory("castellan-" + name + "-");
@@ -27,7 +27,7 @@ public final class Workspace implements AutoCloseable {
     }
   }
 
-  /** A new, empty directory. */
+  /** Creates and returns a new, empty subdirectory. */
   public Path directory(String name) {
     try {
       return Files.createDirectories(root.resolve(count.incrementAndGet() + "-" + name));
@@ -39,7 +39,7 @@ public final class Workspace implements AutoCloseable {
   @Override
   public void close() {
     if (System.getProperty("castellan.keep") != null) {
-      System.err.println("kept " + root);
+      System.err.println("Keeping test directory " + root);
       return;
     }
     try {
@@ -49,7 +49,7 @@ public final class Workspace implements AutoCloseable {
     }
   }
 
-  /** Deletes {@code directory} and all below it. */
+  /** Deletes {@code directory} recursively. */
   public static void delete(Path directory) throws IOException {
     Files.walkFileTree(
         directory,

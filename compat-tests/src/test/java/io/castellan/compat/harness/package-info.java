@@ -1,23 +1,23 @@
 /**
- * Runs stock tools, clients and servers of the releases that people use, and our server, each in a
- * process of its own.
+ * Runs Castellan, and the tools, clients and servers of widely used Apache releases, in separate
+ * processes.
  *
- * <p>A release is a list of jars ({@link io.castellan.compat.harness.StockRelease}); nothing of the
- * project is on its class path, and nothing of it on ours. Servers are {@link
- * io.castellan.compat.harness.ServerProcess}es on free ports of 127.0.0.1, waited for in their own
- * protocol, and ended by their own handle. Ours is started like any other server, from files and a
- * command line ({@link io.castellan.compat.harness.CastellanProcess}).
+ * <p>A release is a list of jars ({@link io.castellan.compat.harness.StockRelease}), and its class
+ * path is isolated from Castellan's. Each server is a {@link
+ * io.castellan.compat.harness.ServerProcess} on a free port of 127.0.0.1. It is probed for
+ * readiness in its own protocol and stopped through its process handle. Castellan is started like
+ * any other server, from config files and a command line ({@link
+ * io.castellan.compat.harness.CastellanProcess}).
  *
- * <p>Tools are many and short, and most of a tool's time is its JVM's start. So one JVM per release
- * ({@link io.castellan.compat.harness.ToolHost}) runs them one after the other, each in a class
- * loader of its own, with its standard streams, its exit, its shutdown hooks and its system
- * properties replaced by ones that last as long as it does. What looks odd there is what that
- * takes: a security manager whose only word is on exiting, and an exit that never returns to its
- * caller, as the real one does not.
+ * <p>Tool runs are numerous and dominated by JVM startup. One JVM per release ({@link
+ * io.castellan.compat.harness.ToolHost}) therefore runs them sequentially, each with its own class
+ * loader, standard streams, exit status, shutdown hooks and system properties. This requires a
+ * security manager that only intercepts {@code System.exit}, and a simulated exit that never
+ * returns to its caller.
  *
- * <p>Rejected: POMs that are resolved anew by every build (slower, different from day to day, and
- * one published parent POM is missing from some mirrors); the jars as test dependencies of this
- * module (nine releases on one class path); containers (nothing but a JDK and Maven may be needed).
+ * <p>Rejected alternatives: resolving POMs in every build (slower, not reproducible, and one parent
+ * POM is missing from some mirrors); declaring the jars as test dependencies (many releases on one
+ * class path); and containers (the build must need only a JDK and Maven).
  */
 @NullMarked
 package io.castellan.compat.harness;

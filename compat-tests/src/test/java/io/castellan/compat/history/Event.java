@@ -1,15 +1,13 @@
 package io.castellan.compat.history;
 
 /**
- * Something that a client asked for.
+ * One operation in a client's history.
  *
- * @param kind what it was
- * @param path the node
- * @param value what was written, or read
- * @param startNanos before it was sent
- * @param endNanos after the answer came; {@link #NEVER} when none did
- * @param zxid of the write, or of the write that was read
- * @param seenZxid how far the server was when it answered
+ * @param value the value written or read
+ * @param startNanos a time before the request was sent
+ * @param endNanos a time after the response arrived, or {@link #NEVER} if none did
+ * @param zxid the zxid of the write or, for a read, of the write that it observed
+ * @param seenZxid the server's last zxid when it responded
  */
 record Event(
     Kind kind,
@@ -19,7 +17,7 @@ record Event(
     long endNanos,
     long zxid,
     long seenZxid) {
-  /** The moment at which an answer came that did not. */
+  /** The end time of an operation that received no response. */
   static final long NEVER = Long.MAX_VALUE;
 
   enum Kind {

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes a few nodes that others write too, and makes nodes of its own, through whichever
- * server will have it. Owned by its thread until that has ended.
+ * A ZooKeeper client that reads and writes shared znodes and creates its own, through any available
+ * server, and records each operation. Owned by its thread until that thread ends.
  */
 final class JournalingClient implements Runnable {
   private static final int PATIENCE_MS = 4_000;
@@ -63,7 +63,7 @@ final class JournalingClient implements Runnable {
     endSession();
   }
 
-  /** So that it does not expire later, which is a write, and nobody's. */
+  /** Closes the session, so that its expiry does not cause an unrecorded write later. */
   private void endSession() {
     try {
       if (!session.isConnected()) {
@@ -72,7 +72,7 @@ final class JournalingClient implements Runnable {
       session.call(Ops.closeSession());
       session.close();
     } catch (IOException unreachable) {
-      // then it expires
+      // The session will expire instead.
     }
   }
 
@@ -98,7 +98,7 @@ final class JournalingClient implements Runnable {
                 ? Ops.setData(path, Ops.utf8(value), -1)
                 : Ops.create(path, value));
     if (answer.error() != 0) {
-      session.close(); // it has expired, or moved: what became of the write is not worth knowing
+      session.close(); // the session expired or moved, so the write's outcome stays unknown
       return;
     }
     acknowledged.incrementAndGet();
@@ -129,7 +129,7 @@ final class JournalingClient implements Runnable {
   static long mzxid(String text) {
     Matcher matcher = MZXID.matcher(text);
     if (!matcher.find()) {
-      throw new IllegalStateException("no mzxid in " + text);
+      throw new IllegalStateException("No mzxid in response: " + text);
     }
     return Long.parseLong(matcher.group(1));
   }
@@ -137,7 +137,7 @@ final class JournalingClient implements Runnable {
   static String data(String text) {
     Matcher matcher = DATA.matcher(text);
     if (!matcher.find()) {
-      throw new IllegalStateException("no data in " + text);
+      throw new IllegalStateException("No data in response: " + text);
     }
     return matcher.group(1);
   }

@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whether the clients of one ensemble can have seen what they say. Writes are linearizable: one
- * that began after another was answered comes after it. Reads are sequentially consistent in each
- * session: what a session has seen or done once is never undone for it.
+ * Checks client histories against ZooKeeper's consistency guarantees. Writes must be linearizable:
+ * a write that starts after another was acknowledged is ordered after it. Reads must be
+ * sequentially consistent: a session never observes a state older than one that it has already read
+ * or written.
  */
 final class Verdict {
   private final List<List<Event>> histories;
@@ -20,7 +21,9 @@ final class Verdict {
   private final Map<String, Event> byValue = new HashMap<>();
 
   /**
-   * @param histories what each client has done, in order
+   * Creates a checker.
+   *
+   * @param histories each client's operations, in order
    */
   Verdict(List<List<Event>> histories) {
     this.histories = histories;
@@ -44,7 +47,7 @@ final class Verdict {
     for (Event write : known) {
       Event other = byZxid.put(write.zxid(), write);
       if (other != null) {
-        throw new AssertionError("one zxid for two writes: " + write + " and " + other);
+        throw new AssertionError("Two writes have the same zxid: " + write + " and " + other);
       }
     }
     List<Event> byStart = sorted(known, Event::startNanos);
@@ -57,7 +60,8 @@ final class Verdict {
         latest = latest == null || before.zxid() > latest.zxid() ? before : latest;
       }
       if (latest != null && latest.zxid() > write.zxid()) {
-        throw new AssertionError(write + " began after the end of " + latest);
+        throw new AssertionError(
+            write + " has a lower zxid than a write that completed before it started: " + latest);
       }
     }
   }
@@ -77,9 +81,9 @@ final class Verdict {
       if (event.seenZxid() < seenZxid) {
         throw new AssertionError(
             event
-                + " was answered by a server at 0x"
+                + " was served at zxid 0x"
                 + Long.toHexString(event.seenZxid())
-                + " after one at 0x"
+                + ", but the session had already seen zxid 0x"
                 + Long.toHexString(seenZxid));
       }
       seenZxid = event.seenZxid();
@@ -88,7 +92,8 @@ final class Verdict {
       }
       Event before = lastSeen.put(event.path(), event);
       if (before != null && event.zxid() < before.zxid()) {
-        throw new AssertionError(event + " comes after " + before + " in one session");
+        throw new AssertionError(
+            event + " has a lower zxid than the earlier " + before + " in the same session");
       }
     }
   }
@@ -97,29 +102,37 @@ final class Verdict {
     Event write = byValue.get(read.value());
     if (write == null) {
       if (!read.value().equals("new")) {
-        throw new AssertionError(read + " was never written");
+        throw new AssertionError(read + " returned a value that was never written");
       }
     } else if (!write.path().equals(read.path())
         || (write.isKnown() && write.zxid() != read.zxid())) {
-      throw new AssertionError(read + " is not " + write);
+      throw new AssertionError(read + " does not match the path or zxid of the write " + write);
     }
   }
 
-  /** The last write that was acknowledged is there, or one that was not and came later. */
+  /**
+   * Checks that a znode's final value comes from the last acknowledged write, or from a later
+   * unacknowledged one.
+   */
   void checkFinal(String path, long mzxid, String value) {
     for (Event write : writes) {
       if (write.isKnown() && write.path().equals(path) && write.zxid() > mzxid) {
         throw new AssertionError(
-            "lost: " + write + "; there is " + value + " 0x" + Long.toHexString(mzxid));
+            "Acknowledged write was lost: "
+                + write
+                + "; the final value is "
+                + value
+                + " 0x"
+                + Long.toHexString(mzxid));
       }
     }
     readsWhatWasWritten(new Event(Event.Kind.GET, path, value, 0, 0, mzxid, mzxid));
   }
 
   /**
-   * Every node whose creation was acknowledged is there.
+   * Checks that every znode whose creation was acknowledged exists.
    *
-   * @param children as an answer has them
+   * @param children the text of a getChildren response
    */
   void checkCreated(String children) {
     Set<String> there = new HashSet<>(List.of(children.split("[\\[\\], ]+")));
@@ -129,7 +142,8 @@ final class Verdict {
             .filter(write -> !there.contains(write.value()))
             .toList();
     if (!lost.isEmpty()) {
-      throw new AssertionError(lost.size() + " nodes are lost, such as " + lost.get(0));
+      throw new AssertionError(
+          lost.size() + " acknowledged creates were lost, such as " + lost.get(0));
     }
   }
 }

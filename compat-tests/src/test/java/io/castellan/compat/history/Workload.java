@@ -13,14 +13,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that keep an ensemble busy until they are told to end, and then agree on what they have
- * seen, or not.
+ * Runs concurrent clients against a ZooKeeper ensemble until stopped, and then checks their
+ * histories for consistency.
  */
 public final class Workload implements AutoCloseable {
-  /** Below this node the clients work. */
+  /** The parent of all znodes that the clients use. */
   static final String ROOT = "/work";
 
-  /** How many nodes all of them write. */
+  /** The number of znodes that all clients write to. */
   static final int REGISTERS = 4;
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -33,11 +33,11 @@ public final class Workload implements AutoCloseable {
   private volatile boolean over;
 
   /**
-   * Begins.
+   * Starts the clients.
    *
-   * @param ports where servers may be
-   * @param count how many clients
-   * @param pauseMicros between an answer and the client's next request
+   * @param ports the client ports of the ensemble's servers
+   * @param count the number of clients
+   * @param pauseMicros the delay between a response and a client's next request
    */
   public Workload(List<Integer> ports, int count, int pauseMicros) {
     this.ports = List.copyOf(ports);
@@ -72,18 +72,21 @@ public final class Workload implements AutoCloseable {
     return pauseNanos;
   }
 
-  /** How many writes were acknowledged so far. */
+  /** Returns the number of writes acknowledged so far. */
   public long acknowledged() {
     return acknowledged.get();
   }
 
-  /** Waits until so many more writes are acknowledged: the ensemble works. */
+  /**
+   * Waits until the given number of additional writes are acknowledged, which shows that the
+   * ensemble is available.
+   */
   public void awaitProgress(int writes) {
     long target = acknowledged() + writes;
-    Waiting.until(writes + " more writes", LIMIT, () -> acknowledged() >= target);
+    Waiting.until(writes + " more acknowledged writes", LIMIT, () -> acknowledged() >= target);
   }
 
-  /** Ends the clients, and waits until they have. */
+  /** Stops the clients and waits for their threads to end. */
   public void end() {
     over = true;
     try {
@@ -92,19 +95,20 @@ public final class Workload implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while clients end", e);
+      throw new IllegalStateException("Interrupted while stopping the clients", e);
     }
   }
 
-  /** How often a client has lost its session. After the end. */
+  /** Returns the number of session expirations. Call it after {@link #end}. */
   public int expirations() {
     return clients.stream().mapToInt(JournalingClient::expirations).sum();
   }
 
   /**
-   * Compares what was seen with what may be, and with what is there now. After the end.
+   * Checks the histories for consistency, and against the final state of the znodes. Call it after
+   * {@link #end}.
    *
-   * @throws AssertionError with the first thing that no order of events explains
+   * @throws AssertionError describing the first violation
    */
   public void check() {
     Verdict verdict = new Verdict(clients.stream().map(JournalingClient::events).toList());
@@ -116,7 +120,7 @@ public final class Workload implements AutoCloseable {
     verdict.checkCreated(call(Ops.read(8, ROOT, false)).text());
   }
 
-  /** By a session of its own, through any server that answers. */
+  /** Runs an operation after a sync, in a new session on any available server. */
   private Answer call(Op op) {
     List<Answer> answers = new ArrayList<>();
     Waiting.until(
@@ -130,7 +134,7 @@ public final class Workload implements AutoCloseable {
               answers.add(session.call(op));
               return true;
             } catch (IOException notThere) {
-              // the next one, perhaps
+              // Try the next server.
             }
           }
           return false;

@@ -1,10 +1,9 @@
 /**
- * Clients that write down what they did and were told, while servers are killed and cut off, and
- * the rules that no ensemble may break whatever happens to it.
+ * ZooKeeper clients that record a history of their operations while servers are killed and
+ * partitioned, and a checker for the consistency guarantees that must hold regardless.
  *
- * <p>Nothing is searched for: a write is answered with its zxid, and a read with the zxid of the
- * write that it saw, so the one order in which everything must have happened is there to be
- * compared with.
+ * <p>The checker needs no search. A write's response has its zxid and a read's response has the
+ * zxid of the write that it observed, so the total order is known.
  */
 @NullMarked
 package io.castellan.compat.history;

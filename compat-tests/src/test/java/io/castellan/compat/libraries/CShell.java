@@ -7,7 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A shell that a test talks to, a command at a time, until its answer is there. */
+/**
+ * Drives an interactive command-line program, such as the ZooKeeper C client's shell, one command
+ * at a time.
+ */
 final class CShell implements AutoCloseable {
   private static final long LIMIT_SECONDS = 15;
 
@@ -22,11 +25,7 @@ final class CShell implements AutoCloseable {
     output = process.getInputStream();
   }
 
-  /**
-   * Gives a command and reads until its answer has come.
-   *
-   * @param answer what must be in the output from now on
-   */
+  /** Sends a command and reads output until it contains the expected text. */
   void ask(String command, String answer) throws IOException, InterruptedException {
     input.write(command + "\n");
     input.flush();
@@ -36,7 +35,8 @@ final class CShell implements AutoCloseable {
         byte[] bytes = output.readNBytes(output.available());
         unread.append(new String(bytes, StandardCharsets.UTF_8));
       } else if (System.nanoTime() > deadline || !process.isAlive()) {
-        throw new AssertionError(command + " was answered with:\n" + unread);
+        throw new AssertionError(
+            command + " did not produce the expected output. Received:\n" + unread);
       } else {
         TimeUnit.MILLISECONDS.sleep(2);
       }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every recipe of Curator does on ours what it promises. */
+/** Tests that Curator's recipes work against Castellan. */
 @ExtendWith(LeakCheck.class)
 class CuratorTest {
   private static final Workspace WORKSPACE = new Workspace("curator");
@@ -32,7 +32,8 @@ class CuratorTest {
   @BeforeAll
   static void start() {
     SERVERS.add(
-        CastellanProcess.zooKeeper(WORKSPACE.directory("ours"), PORT, "extendedTypesEnabled=true"));
+        CastellanProcess.zooKeeper(
+            WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
   }
 
   @AfterAll
@@ -54,7 +55,7 @@ class CuratorTest {
         "nodes",
         "discovery"
       })
-  void recipesKeepTheirPromises(String kind) {
+  void curatorRecipesWork(String kind) {
     ToolRun run =
         CLIENT.run(Recipes.class.getName(), List.of("127.0.0.1:" + PORT, kind), List.of(), false);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The libraries of other languages, where they are installed, do on ours what they promise. */
+/** Tests non-Java ZooKeeper client libraries against Castellan, where they are installed. */
 @ExtendWith(LeakCheck.class)
 class InstalledTest {
   private static final Workspace WORKSPACE = new Workspace("libraries");
@@ -29,7 +29,8 @@ class InstalledTest {
   @BeforeAll
   static void start() {
     SERVERS.add(
-        CastellanProcess.zooKeeper(WORKSPACE.directory("ours"), PORT, "extendedTypesEnabled=true"));
+        CastellanProcess.zooKeeper(
+            WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
   }
 
   @AfterAll
@@ -39,19 +40,20 @@ class InstalledTest {
   }
 
   @Test
-  void kazoo() throws Exception {
+  void kazooRecipesWork() throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kazoo").orElse("");
-    Programs.need(!python.isEmpty(), "no kazoo for Python here (Debian: python3-kazoo)");
+    Programs.need(!python.isEmpty(), "kazoo for Python is not installed (Debian: python3-kazoo)");
     Programs.Run run = Programs.run(List.of(python, Programs.script("kazoo_recipes.py"), CONNECT));
     assertEquals(0, run.status(), run::output);
     assertTrue(run.output().contains("done sessions"), run::output);
   }
 
   @Test
-  void nodeZooKeeperClient() throws Exception {
+  void nodeZooKeeperClientWorks() throws Exception {
     String library = Programs.nodeLibrary("node-zookeeper-client");
-    Programs.need(!library.isEmpty(), "no node-zookeeper-client for Node.js here (npm -g)");
+    Programs.need(
+        !library.isEmpty(), "node-zookeeper-client for Node.js is not installed (npm -g)");
     Programs.Run run =
         Programs.run(List.of("node", Programs.script("node_client.js"), CONNECT, library));
     assertEquals(0, run.status(), run::output);
@@ -59,23 +61,28 @@ class InstalledTest {
   }
 
   @Test
-  void cLibrary() throws Exception {
+  void cClientLibraryWorks() throws Exception {
     String program = WORKSPACE.directory("c").resolve("c_client").toString();
     Programs.Run built =
         Programs.run(
             List.of(
                 "cc", "-o", program, Programs.script("c_client.c"), "-lzookeeper_mt", "-lpthread"));
-    Programs.need(built.status() == 0, "no C library here (Debian: libzookeeper-mt-dev, gcc)");
+    Programs.need(
+        built.status() == 0,
+        "The ZooKeeper C library is not installed (Debian: libzookeeper-mt-dev, gcc)");
     Programs.Run run = Programs.run(List.of(program, CONNECT));
     assertEquals(0, run.status(), run::output);
     assertTrue(run.output().endsWith("done\n"), run::output);
   }
 
-  /** The C client's own shell; each command is given when the one before it has been answered. */
+  /**
+   * Drives the C client's cli_mt shell, sending each command after the previous one has completed.
+   */
   @Test
-  void cliOfTheCClient() throws Exception {
+  void cClientShellWorks() throws Exception {
     Path cli = Path.of("/usr/lib/zookeeper/bin/cli_mt");
-    Programs.need(Files.isExecutable(cli), "no C client here (Debian: zookeeper-bin)");
+    Programs.need(
+        Files.isExecutable(cli), "The ZooKeeper C client is not installed (Debian: zookeeper-bin)");
     try (CShell shell = new CShell(List.of(cli.toString(), CONNECT))) {
       shell.ask("create /c", "name = /c\n");
       shell.ask("create +e /c-ephemeral", "name = /c-ephemeral\n");

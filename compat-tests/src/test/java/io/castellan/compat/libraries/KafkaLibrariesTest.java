@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Kafka's libraries of other languages, where they are installed: what each writes in the codecs
- * that it has, it reads again as a member of a group, and the stock client reads it too.
+ * Tests non-Java Kafka client libraries, where they are installed. Each library produces with every
+ * codec that it supports and consumes the records in a group, and Apache Kafka's Java client reads
+ * them too.
  */
 @ExtendWith(LeakCheck.class)
 class KafkaLibrariesTest {
@@ -33,7 +34,7 @@ class KafkaLibrariesTest {
 
   @BeforeAll
   static void start() {
-    servers = Pair.castellan(WORKSPACE.directory("ours"), List.of());
+    servers = Pair.castellan(WORKSPACE.directory("castellan"), List.of());
     stock = ToolRunner.withOwnClients(StockRelease.KAFKA_4_4_0);
   }
 
@@ -45,12 +46,13 @@ class KafkaLibrariesTest {
   }
 
   @Test
-  void librdkafkaOfPython() throws Exception {
+  void confluentKafkaPythonProducesAndConsumes() throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
     Programs.need(
-        !python.isEmpty(), "no librdkafka for Python here (Debian: python3-confluent-kafka)");
+        !python.isEmpty(),
+        "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     exchange(
         "librdkafka",
         List.of(python, Programs.script("confluent.py")),
@@ -62,15 +64,17 @@ class KafkaLibrariesTest {
   }
 
   @Test
-  void kafkaPython() throws Exception {
+  void kafkaPythonProducesAndConsumes() throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kafka").orElse("");
-    Programs.need(!python.isEmpty(), "no kafka-python here (Debian: python3-kafka)");
+    Programs.need(!python.isEmpty(), "kafka-python is not installed (Debian: python3-kafka)");
     List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
     for (String[] codec :
         new String[][] {{"snappy", "snappy"}, {"lz4", "lz4"}, {"zstd", "zstandard"}}) {
       boolean installed = Programs.run(List.of(python, "-c", "import " + codec[1])).status() == 0;
-      if (Programs.has(installed, "no " + codec[1] + " for Python (Debian: python3-" + codec[1])) {
+      if (Programs.has(
+          installed,
+          "Module " + codec[1] + " for Python is not installed (Debian: python3-" + codec[1])) {
         codecs.add(codec[0]);
       }
     }
@@ -81,13 +85,15 @@ class KafkaLibrariesTest {
   }
 
   @Test
-  void kafkajs() throws Exception {
+  void kafkaJsProducesAndConsumes() throws Exception {
     String library = Programs.nodeLibrary("kafkajs");
-    Programs.need(!library.isEmpty(), "no kafkajs for Node.js here (npm -g)");
+    Programs.need(!library.isEmpty(), "kafkajs for Node.js is not installed (npm -g)");
     List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
     for (String codec : List.of("snappy", "lz4")) {
       String plugin = "kafkajs-" + codec;
-      if (Programs.has(!Programs.nodeLibrary(plugin).isEmpty(), "no " + plugin + " (npm -g)")) {
+      if (Programs.has(
+          !Programs.nodeLibrary(plugin).isEmpty(),
+          "Plugin " + plugin + " is not installed (npm -g)")) {
         codecs.add(codec);
       }
     }
@@ -97,14 +103,17 @@ class KafkaLibrariesTest {
         codecs.toArray(new String[0]));
   }
 
-  /** It speaks as its user says that the broker's release wants it, whatever that one can do. */
+  /**
+   * Sarama chooses request versions from its configured Kafka version, regardless of what the
+   * broker supports.
+   */
   @Test
-  void sarama() throws Exception {
-    Assumptions.assumeTrue(Matrix.isFull()); // it takes a minute to build
+  void saramaProducesAndConsumesAtEachConfiguredVersion() throws Exception {
+    Assumptions.assumeTrue(Matrix.isFull()); // building the Go program is slow
     String program = Programs.go("sarama.go", WORKSPACE.directory("sarama")).orElse("");
     Programs.need(
         !program.isEmpty(),
-        "no sarama for Go here (Debian: golang-go, golang-github-shopify-sarama-dev)");
+        "Sarama for Go is not installed (Debian: golang-go, golang-github-shopify-sarama-dev)");
     for (String version : List.of("0.8.2.0", "0.9.0.0", "0.10.0.0", "0.10.2.0")) {
       String[] codecs =
           version.startsWith("0.10")
@@ -112,15 +121,16 @@ class KafkaLibrariesTest {
               : new String[] {"none", "gzip", "snappy"};
       exchange("sarama-" + version, "", List.of(program, version), codecs);
     }
-    // Not zstd: this library names it in requests that are too old for it, which brokers refuse.
+    // Skip zstd: Sarama uses it with request versions that do not support it, which brokers reject.
     for (String version : List.of("0.11.0.0", "1.0.0", "2.1.0")) {
       exchange("sarama-" + version, List.of(program, version), "none", "gzip", "snappy", "lz4");
     }
   }
 
   @Test
-  void kcat() throws Exception {
-    Programs.need(Programs.run(List.of("kcat", "-V")).status() == 0, "no kcat here (Debian: kcat)");
+  void kcatProducesConsumesAndQueriesOffsets() throws Exception {
+    Programs.need(
+        Programs.run(List.of("kcat", "-V")).status() == 0, "kcat is not installed (Debian: kcat)");
     String broker = servers.bootstrap();
     List<String> expected = new ArrayList<>();
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
@@ -166,7 +176,9 @@ class KafkaLibrariesTest {
   }
 
   /**
-   * @param headers of every record, as they are shown
+   * Runs a client program and checks the records that it and the Java client read back.
+   *
+   * @param headers the expected headers of every record, as printed
    */
   private static void exchange(String name, String headers, List<String> program, String... codecs)
       throws Exception {

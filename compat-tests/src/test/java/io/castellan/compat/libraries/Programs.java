@@ -14,23 +14,23 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Programs and libraries of other languages, as far as this machine has them. */
+/** Finds and runs the non-Java programs and libraries that are installed on this machine. */
 public final class Programs {
   private static final long LIMIT_SECONDS = 60;
   private static final long BUILD_LIMIT_SECONDS = 600;
 
   private Programs() {}
 
-  /** Skips a test that needs what is not installed; see {@link #has}. */
+  /** Skips the test if a dependency is not installed; see {@link #has}. */
   public static void need(boolean installed, String missing) {
     assumeTrue(has(installed, missing), missing);
   }
 
   /**
-   * Whether something is installed. With {@code -Dcastellan.libraries=all} everything has to be: a
-   * run that passes has then tried it all.
+   * Returns {@code installed}. With {@code -Dcastellan.libraries=all} a missing dependency fails
+   * the test instead, so that a passing run has covered every library.
    *
-   * @param missing names it, and where it comes from
+   * @param missing a message that names the dependency and how to install it
    */
   public static boolean has(boolean installed, String missing) {
     boolean all = System.getProperty("castellan.libraries", "").equals("all");
@@ -38,7 +38,7 @@ public final class Programs {
     return installed;
   }
 
-  /** The first of two programs that takes these arguments and ends well. */
+  /** Returns the first of two programs that exits with status 0 for the given arguments. */
   public static Optional<String> firstThatRuns(String first, String second, String... arguments)
       throws Exception {
     for (String program : new String[] {first, second}) {
@@ -62,17 +62,17 @@ public final class Programs {
     return "";
   }
 
-  /** The path of one of the programs beside this class. */
+  /** Returns the path of a script in this package's resources. */
   public static String script(String name) throws URISyntaxException {
     URL script = Objects.requireNonNull(Programs.class.getResource(name), name);
     return Path.of(script.toURI()).toString();
   }
 
   /**
-   * Builds one of the Go programs beside this class from the libraries that Debian's packages have.
+   * Builds a Go program from this package's resources, using the libraries from Debian's packages.
    *
-   * @param directory new and empty
-   * @return the program; empty if Go or a library is missing
+   * @param directory an empty directory for the build
+   * @return the path of the executable, or empty if Go or a library is missing
    */
   static Optional<String> go(String source, Path directory) throws Exception {
     String program = directory.resolve("program").toString();
@@ -92,7 +92,7 @@ public final class Programs {
     return built.status() == 0 ? Optional.of(program) : Optional.empty();
   }
 
-  /** What a program did; status 127 when there is no such program. */
+  /** A program's exit status and output. The status is 127 if the program does not exist. */
   record Run(int status, String output) {
     String lastLine() {
       String text = output.strip();

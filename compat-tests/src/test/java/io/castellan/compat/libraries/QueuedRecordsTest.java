@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A producer of librdkafka keeps what it has queued while its only broker is started again. It
- * gives up whatever is queued for a topic that a broker says it does not know, so a broker must not
- * answer before it knows its topics.
+ * Tests that a librdkafka producer keeps its queued records while its only broker restarts.
+ * librdkafka fails the queued records of a topic that a broker reports as unknown, so the broker
+ * must not respond before it has loaded its topics.
  */
 @ExtendWith(LeakCheck.class)
 class QueuedRecordsTest {
@@ -33,17 +33,18 @@ class QueuedRecordsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void outliveARestart(boolean killed, @TempDir Path directory) throws Exception {
+  void queuedRecordsSurviveBrokerRestart(boolean killed, @TempDir Path directory) throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    Programs.need(!python.isEmpty(), "no librdkafka for Python (Debian: python3-confluent-kafka)");
+    Programs.need(
+        !python.isEmpty(),
+        "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     ServerProcess server = start(directory);
     Process producer =
         new ProcessBuilder(
                 python, Programs.script("queued_producer.py"), "127.0.0.1:" + kafkaPort, "queued")
-            .redirectError(
-                ProcessBuilder.Redirect.DISCARD) // where the library talks of the restart
+            .redirectError(ProcessBuilder.Redirect.DISCARD) // librdkafka logs the restart there
             .start();
     try (BufferedReader said = producer.inputReader()) {
       Writer orders = producer.outputWriter();

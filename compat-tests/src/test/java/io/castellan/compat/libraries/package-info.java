@@ -1,7 +1,7 @@
 /**
- * The client libraries that applications reach ZooKeeper with, the real ones, against our process:
- * Curator from Maven's repository, and kazoo, the C client and node-zookeeper-client where the
- * machine has them. What is not installed is skipped, with the name of the package to install.
+ * Tests real ZooKeeper and Kafka client libraries against Castellan. Curator comes from the Maven
+ * repository. Libraries in other languages, such as kazoo, the C client and librdkafka, are tested
+ * if installed; otherwise the test is skipped and names the package to install.
  */
 @NullMarked
 package io.castellan.compat.libraries;

@@ -8,19 +8,18 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * A frame from the server in words that two servers which behave alike agree on, if both were sent
- * the same frames from the start: times are left out, except whether two are equal; the sessions'
- * numbers are replaced by words; children and identities, whose order the protocol leaves open, are
- * sorted.
+ * A ZooKeeper response or watch event, normalized so that two compatible servers give equal results
+ * for the same request sequence. Timestamps are reduced to whether they are equal, session ids are
+ * replaced by labels, and children and identities are sorted because their order is unspecified.
  *
- * <p>A shape has a letter for each field of a body: {@code t} text, {@code b} buffer, {@code i}
- * int, {@code S} stat, {@code L} vector of texts, {@code A} access control list, {@code C} client
- * identities, {@code M} results of a multi.
+ * <p>A layout string has one letter per body field: {@code t} string, {@code b} buffer, {@code i}
+ * int, {@code S} stat, {@code L} vector of strings, {@code A} ACL, {@code C} client identities,
+ * {@code M} multi results.
  *
- * @param xid of the request; -1 for an event
- * @param zxid that the header shows
- * @param error that the header shows
- * @param text the body
+ * @param xid the request's xid, or -1 for a watch event
+ * @param zxid the zxid in the reply header
+ * @param error the error code in the reply header
+ * @param text the normalized body
  */
 public record Answer(int xid, long zxid, int error, String text) {
   /** The xid of watch events. */
@@ -57,7 +56,7 @@ public record Answer(int xid, long zxid, int error, String text) {
             case 'A' -> acl(frame);
             case 'C' -> identities(frame);
             case 'M' -> results(frame, sessionId);
-            default -> throw new IllegalArgumentException("shape: " + shape);
+            default -> throw new IllegalArgumentException("Invalid response layout: " + shape);
           });
     }
     return fields.toString();
@@ -152,7 +151,8 @@ public record Answer(int xid, long zxid, int error, String text) {
     int dataLength = frame.getInt();
     int children = frame.getInt();
     long pzxid = frame.getLong();
-    // A change within the same millisecond as the creation is no difference.
+    // Do not compare the times of a modified znode, because the change may fall in the same
+    // millisecond as the creation.
     String when = czxid == mzxid ? times : "changed";
     return String.format(
         "(c=%d m=%d p=%d %s v=%d cv=%d av=%d owner=%s data=%d children=%d)",

@@ -8,14 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a request, field by field. Owned by one thread. */
+/** Builds the Jute bytes of a ZooKeeper request field by field. Not thread-safe. */
 public final class Body {
   private static final int NULL = -1;
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final DataOutputStream out = new DataOutputStream(bytes);
 
-  /** Writes to memory, which does not fail. */
+  /** A write to the in-memory stream, which declares but never throws an IOException. */
   private interface Write {
     void run() throws IOException;
   }
@@ -29,37 +29,35 @@ public final class Body {
     }
   }
 
-  /** One byte: zero or one. */
+  /** Appends a one-byte boolean. */
   public Body flag(boolean value) {
     return write(() -> out.writeBoolean(value));
   }
 
-  /** Four bytes. */
   public Body number(int value) {
     return write(() -> out.writeInt(value));
   }
 
-  /** Eight bytes. */
   public Body longNumber(long value) {
     return write(() -> out.writeLong(value));
   }
 
-  /** The bytes themselves, without a length. */
+  /** Appends bytes without a length prefix. */
   public Body raw(byte[] value) {
     return write(() -> out.write(value));
   }
 
-  /** A byte array behind its length; null is the length -1. */
+  /** Appends a length-prefixed byte array, or length -1 for null. */
   public Body buffer(byte @Nullable [] value) {
     return value == null ? number(NULL) : number(value.length).raw(value);
   }
 
-  /** A text in UTF-8 behind its length; null is the length -1. */
+  /** Appends a length-prefixed UTF-8 string, or length -1 for null. */
   public Body text(@Nullable String value) {
     return buffer(value == null ? null : value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A vector of texts; null is the count -1. */
+  /** Appends a vector of strings, or count -1 for null. */
   public Body texts(@Nullable List<String> values) {
     number(values == null ? NULL : values.size());
     if (values != null) {
@@ -68,7 +66,7 @@ public final class Body {
     return this;
   }
 
-  /** An access control list, each entry as {@code scheme:id:perms}; null is the count -1. */
+  /** Appends an ACL whose entries are given as {@code scheme:id:perms}, or count -1 for null. */
   public Body acl(@Nullable List<String> entries) {
     number(entries == null ? NULL : entries.size());
     if (entries != null) {
@@ -82,7 +80,7 @@ public final class Body {
     return this;
   }
 
-  /** All of it. */
+  /** Returns the bytes written so far. */
   public byte[] bytes() {
     return bytes.toByteArray();
   }

@@ -1,19 +1,19 @@
 package io.castellan.compat.raw;
 
 /**
- * One operation.
+ * A hand-encoded ZooKeeper request.
  *
- * @param label what a reader of a failure or a table sees of it
- * @param xid that it must have, or {@link #NEXT} for the connection's next
- * @param type its number
- * @param body what follows the header
- * @param shape how its answer is read, a letter for each field of it; see {@link Answer}
+ * @param label the description shown in failure messages and result tables
+ * @param xid a fixed xid, or {@link #NEXT} to use the connection's next xid
+ * @param type the opcode
+ * @param body the bytes after the request header
+ * @param shape the layout of the response, with one letter per field; see {@link Answer}
  */
 public record Op(String label, int xid, int type, byte[] body, String shape) {
-  /** The connection's own counter. */
+  /** The xid value that selects the connection's next xid. */
   public static final int NEXT = 0;
 
-  /** With a number of the connection's. */
+  /** Creates a request that uses the connection's next xid. */
   public Op(String label, int type, Body body, String shape) {
     this(label, NEXT, type, body.bytes(), shape);
   }

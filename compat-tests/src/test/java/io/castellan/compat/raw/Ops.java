@@ -6,29 +6,28 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The operations of the client protocol. */
+/** Factory methods for hand-encoded ZooKeeper client requests. */
 public final class Ops {
-  /** Everybody may do everything. */
+  /** The ACL that grants all permissions to everyone. */
   public static final List<String> OPEN = List.of("world:anyone:31");
 
   private static final int NOTHING_YET = -1;
 
   private Ops() {}
 
-  /** Bytes of a text. */
   public static byte[] utf8(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** A plain create of an open node. */
+  /** Returns a create request for a persistent znode with the open ACL. */
   public static Op create(String path, String data) {
     return create(1, path, utf8(data), OPEN, 0);
   }
 
   /**
-   * create, create2, createContainer: they have the same request.
+   * Returns a create, create2 or createContainer request, which share one format.
    *
-   * @param type 1, 15 or 19
+   * @param type the opcode: 1, 15 or 19
    */
   public static Op create(
       int type,
@@ -43,7 +42,6 @@ public final class Ops {
         type == 1 ? "t" : "tS");
   }
 
-  /** createTTL. */
   public static Op createTtl(
       @Nullable String path, @Nullable List<String> acl, int flags, long ttlMs) {
     return new Op(
@@ -53,12 +51,10 @@ public final class Ops {
         "tS");
   }
 
-  /** delete. */
   public static Op delete(@Nullable String path, int version) {
     return new Op("delete " + path + " v" + version, 2, new Body().text(path).number(version), "");
   }
 
-  /** setData. */
   public static Op setData(@Nullable String path, byte @Nullable [] data, int version) {
     return new Op(
         "setData " + path + " v" + version,
@@ -67,7 +63,6 @@ public final class Ops {
         "S");
   }
 
-  /** setACL. */
   public static Op setAcl(@Nullable String path, @Nullable List<String> acl, int version) {
     return new Op(
         "setACL " + path + " " + acl + " v" + version,
@@ -76,12 +71,15 @@ public final class Ops {
         "S");
   }
 
-  /** check, which is for multi only. */
+  /** Returns a check request, which is valid only inside a multi. */
   public static Op check(@Nullable String path, int version) {
     return new Op("check " + path + " v" + version, 13, new Body().text(path).number(version), "");
   }
 
-  /** An operation that has a path and a watch: exists 3, getData 4, getChildren 8 and 12. */
+  /**
+   * Returns a request with a path and a watch flag: exists (3), getData (4), getChildren (8) or
+   * getChildren2 (12).
+   */
   public static Op read(int type, @Nullable String path, boolean watch) {
     String name =
         switch (type) {
@@ -104,50 +102,42 @@ public final class Ops {
         shape);
   }
 
-  /** getACL. */
   public static Op getAcl(@Nullable String path) {
     return new Op("getACL " + path, 6, new Body().text(path), "AS");
   }
 
-  /** sync. */
   public static Op sync(@Nullable String path) {
     return new Op("sync " + path, 9, new Body().text(path), "t");
   }
 
-  /** getEphemerals. */
   public static Op getEphemerals(@Nullable String prefix) {
     return new Op("getEphemerals " + prefix, 103, new Body().text(prefix), "L");
   }
 
-  /** getAllChildrenNumber. */
   public static Op getAllChildrenNumber(@Nullable String path) {
     return new Op("getAllChildrenNumber " + path, 104, new Body().text(path), "i");
   }
 
-  /** whoAmI. */
   public static Op whoAmI() {
     return new Op("whoAmI", 107, new Body(), "C");
   }
 
-  /** addWatch. */
   public static Op addWatch(@Nullable String path, int mode) {
     return new Op(
         "addWatch " + path + " mode=" + mode, 106, new Body().text(path).number(mode), "i");
   }
 
-  /** checkWatches. */
   public static Op checkWatches(@Nullable String path, int kind) {
     return new Op(
         "checkWatches " + path + " type=" + kind, 17, new Body().text(path).number(kind), "");
   }
 
-  /** removeWatches. */
   public static Op removeWatches(@Nullable String path, int kind) {
     return new Op(
         "removeWatches " + path + " type=" + kind, 18, new Body().text(path).number(kind), "");
   }
 
-  /** setWatches, or setWatches2 when there are five lists. */
+  /** Returns a setWatches request, or setWatches2 if five path lists are given. */
   public static Op setWatches(long relativeZxid, List<List<String>> lists) {
     Body body = new Body().longNumber(relativeZxid);
     lists.forEach(body::texts);
@@ -156,7 +146,6 @@ public final class Ops {
         "setWatches/" + type + " since " + relativeZxid + " " + lists, -8, type, body.bytes(), "");
   }
 
-  /** reconfig. */
   public static Op reconfig(
       @Nullable String joining, @Nullable String leaving, @Nullable String members, long version) {
     return new Op(
@@ -166,7 +155,6 @@ public final class Ops {
         "bS");
   }
 
-  /** auth. */
   public static Op auth(@Nullable String scheme, @Nullable String credentials) {
     return new Op(
         "auth " + scheme,
@@ -180,22 +168,22 @@ public final class Ops {
         "");
   }
 
-  /** closeSession. */
   public static Op closeSession() {
     return new Op("closeSession", -11, new Body(), "");
   }
 
-  /** multi. */
   public static Op multi(Op... parts) {
     return together("multi", 14, Arrays.asList(parts));
   }
 
-  /** multiRead. */
   public static Op multiRead(Op... parts) {
     return together("multiRead", 22, Arrays.asList(parts));
   }
 
-  /** multi 14 or multiRead 22 of any parts, allowed or not. */
+  /**
+   * Returns a multi (14) or multiRead (22) request with the given operations, whether or not they
+   * are allowed in it.
+   */
   public static Op together(String name, int type, List<Op> parts) {
     Body body = new Body();
     for (Op part : parts) {

@@ -20,7 +20,8 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session on a connection that carries exactly what a test wants carried. Owned by one thread.
+ * A ZooKeeper session over a plain socket that sends exactly the bytes that a test specifies. Not
+ * thread-safe.
  */
 public final class RawSession implements AutoCloseable {
   private static final int READ_TIMEOUT_MS = 20_000;
@@ -36,13 +37,13 @@ public final class RawSession implements AutoCloseable {
   private int lastXid;
 
   /**
-   * What a server said to several operations.
+   * The server's responses to a sequence of requests.
    *
-   * @param answers all frames, events among them, in order
+   * @param answers all frames received, including watch events, in order
    * @param closed whether the server closed the connection
    */
   public record Conversation(List<Answer> answers, boolean closed) {
-    /** As lines, to be compared. */
+    /** Returns the responses as lines of text, for comparison. */
     public List<String> lines() {
       List<String> lines = new ArrayList<>(answers.stream().map(Answer::toString).toList());
       if (closed) {
@@ -59,12 +60,12 @@ public final class RawSession implements AutoCloseable {
     this.password = password;
   }
 
-  /** Opens a session. */
+  /** Connects and creates a new session. */
   public static RawSession open(int port) {
     return connect(port, 0, new byte[PASSWORD_BYTES], 0);
   }
 
-  /** Takes this session up again on a new connection, as a client that has seen {@code zxid}. */
+  /** Resumes this session on a new connection, reporting {@code zxid} as the last zxid seen. */
   public RawSession reconnect(int port, long zxid) {
     close();
     return connect(port, id, password, zxid);
@@ -98,19 +99,19 @@ public final class RawSession implements AutoCloseable {
     }
   }
 
-  /** The session's number. */
+  /** Returns the session id. */
   public long id() {
     return id;
   }
 
-  /** {@link #ask(List)} of a few. */
+  /** Calls {@link #ask(List)} with the given requests. */
   public Conversation ask(Op... ops) {
     return ask(List.of(ops));
   }
 
   /**
-   * Sends operations without waiting for one before the next; when all are answered a ping, whose
-   * answer shows that nothing else comes.
+   * Pipelines the requests and returns their responses. After the last response it sends a ping,
+   * whose response shows that no other frames are pending.
    */
   public Conversation ask(List<Op> ops) {
     Body frames = new Body();
@@ -123,12 +124,14 @@ public final class RawSession implements AutoCloseable {
     return talk(frames.bytes(), shapes, ops.size());
   }
 
-  /** Sends a frame of any bytes, which may be no request at all. */
+  /** Sends a frame of arbitrary bytes, which need not be a valid request. */
   public Conversation askFrame(byte[] frame) {
     return talk(new Body().buffer(frame).bytes(), Map.of(), 1);
   }
 
-  /** Sends a frame's length, and after it a frame of nothing else but zeros as far as that says. */
+  /**
+   * Sends a length prefix, followed by that many zero bytes if the length is small and positive.
+   */
   public Conversation askLength(int length) {
     Body frame = new Body().number(length);
     if (length > 0 && length < Short.MAX_VALUE) {
@@ -137,7 +140,7 @@ public final class RawSession implements AutoCloseable {
     return talk(frame.bytes(), Map.of(), 1);
   }
 
-  /** Waits until the server has closed the connection; false if it does not in a long while. */
+  /** Waits for the server to close the connection. Returns false on timeout. */
   public boolean awaitClose() {
     try {
       while (true) {
@@ -151,7 +154,8 @@ public final class RawSession implements AutoCloseable {
   }
 
   private Conversation talk(byte[] bytes, Map<Integer, Deque<String>> shapes, int expected) {
-    // Both directions may be full at once, so one thread cannot do both.
+    // Send from a separate thread, because the socket buffers may fill in both directions and
+    // deadlock a single thread.
     FutureTask<Void> sending = new FutureTask<>(() -> send(bytes));
     new Thread(sending, "raw-sender").start();
     List<Answer> answers = new ArrayList<>();
@@ -161,7 +165,8 @@ public final class RawSession implements AutoCloseable {
       boolean pinged = false;
       while (true) {
         if (replies == expected && !pinged) {
-          // Not before: a server that closes with bytes unread may take its last answer back.
+          // Do not ping earlier: a server that closes with unread input resets the connection,
+          // which can discard its last response.
           send(new Body().buffer(new Body().number(PING).number(PING_TYPE).bytes()).bytes());
           pinged = true;
         }
@@ -178,7 +183,7 @@ public final class RawSession implements AutoCloseable {
     } catch (EOFException | SocketException e) {
       closed = true;
     } catch (IOException e) {
-      throw new UncheckedIOException("after " + answers.size() + " answers", e);
+      throw new UncheckedIOException("I/O error after " + answers.size() + " responses", e);
     }
     await(sending, closed);
     return new Conversation(answers, closed);
@@ -208,7 +213,7 @@ public final class RawSession implements AutoCloseable {
     return ByteBuffer.wrap(frame);
   }
 
-  /** Closes the connection; the session lives on. */
+  /** Closes the connection but not the session. */
   @Override
   public void close() {
     try {

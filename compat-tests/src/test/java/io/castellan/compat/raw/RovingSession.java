@@ -10,9 +10,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session that moves from server to server as a client library would move it, one request at a
- * time, and keeps nothing from whoever uses it: after an {@link IOException} nobody knows whether
- * the request was done. Owned by one thread.
+ * A ZooKeeper session that can move between servers and sends one request at a time. It hides no
+ * failures: after an {@link IOException}, the outcome of the request is unknown. Not thread-safe.
  */
 public final class RovingSession implements AutoCloseable {
   private static final int SESSION_TIMEOUT_MS = 20_000;
@@ -28,18 +27,18 @@ public final class RovingSession implements AutoCloseable {
   private int lastXid;
 
   /**
-   * A session that does not exist yet.
+   * Creates an unconnected client with no session yet.
    *
-   * @param patienceMs how long a server may take for anything
+   * @param patienceMs the connect and read timeout
    */
   public RovingSession(int patienceMs) {
     this.patienceMs = patienceMs;
   }
 
   /**
-   * Goes to a server, with the session if there is one.
+   * Connects to a server, resuming the session if there is one.
    *
-   * @throws IOException if the server cannot be reached, or does not want it now
+   * @throws IOException if the server is unreachable or rejects the session
    */
   public void connect(int port) throws IOException {
     close();
@@ -79,32 +78,31 @@ public final class RovingSession implements AutoCloseable {
       id = 0;
       password = new byte[PASSWORD_BYTES];
       expirations++;
-      throw new IOException("the session has expired");
+      throw new IOException("The session has expired");
     }
     id = given;
     password = secret;
   }
 
-  /** Whether there is a connection. */
   public boolean isConnected() {
     return socket != null;
   }
 
-  /** How often it was told that its session is gone. */
+  /** Returns the number of times that a server reported the session as expired. */
   public int expirations() {
     return expirations;
   }
 
   /**
-   * Asks for something and waits for the answer.
+   * Sends a request and waits for its response.
    *
-   * @throws IOException if none comes: the connection is gone then
+   * @throws IOException if no response arrives, in which case the connection is closed
    */
   public Answer call(Op op) throws IOException {
     Socket open = socket;
     DataInputStream answers = in;
     if (open == null || answers == null) {
-      throw new IOException("not connected");
+      throw new IOException("Not connected");
     }
     try {
       int xid = op.xid() == Op.NEXT ? ++lastXid : op.xid();
@@ -112,7 +110,8 @@ public final class RovingSession implements AutoCloseable {
       open.getOutputStream().write(new Body().buffer(frame.bytes()).bytes());
       Answer answer = Answer.read(frame(answers), op.shape(), id);
       if (answer.xid() != xid) {
-        throw new IllegalStateException("answer to " + answer.xid() + " (expected: " + xid + ")");
+        throw new IllegalStateException(
+            "Response has unexpected xid " + answer.xid() + " (expected: " + xid + ")");
       }
       zxid = Math.max(zxid, answer.zxid());
       return answer;
@@ -125,14 +124,14 @@ public final class RovingSession implements AutoCloseable {
   private static ByteBuffer frame(DataInputStream in) throws IOException {
     int length = in.readInt();
     if (length < 0) {
-      throw new EOFException("frame of " + length + " bytes");
+      throw new EOFException("Invalid frame length: " + length + " bytes");
     }
     byte[] frame = new byte[length];
     in.readFully(frame);
     return ByteBuffer.wrap(frame);
   }
 
-  /** Closes the connection; the session lives on. */
+  /** Closes the connection but not the session. */
   @Override
   public void close() throws IOException {
     Socket open = socket;

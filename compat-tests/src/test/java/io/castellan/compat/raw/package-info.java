@@ -1,9 +1,9 @@
 /**
- * ZooKeeper's protocol byte by byte, for what no client library would send: wrong requests, and
- * requests in an order that only a test wants.
+ * A byte-level ZooKeeper client, for sending what no client library would: malformed requests and
+ * unusual request orders.
  *
- * <p>Written out by hand and not by anybody's codec, so that neither side's mistakes are shared.
- * What is right is what a stock server answers to the same bytes.
+ * <p>The encoding is written by hand, so that it shares no bugs with Castellan's or Apache
+ * ZooKeeper's codec. The expected result is Apache ZooKeeper's response to the same bytes.
  */
 @NullMarked
 package io.castellan.compat.raw;

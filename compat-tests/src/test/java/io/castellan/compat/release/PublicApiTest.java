@@ -22,7 +22,10 @@ import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs compiled against the first release still link and compile against this version. */
+/**
+ * Tests that programs compiled against the first release still link and compile against this
+ * version.
+ */
 class PublicApiTest {
   @TempDir Path directory;
 

@@ -26,10 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Data directories of format version 1 open whole in this version, and can be rolled back. */
+/**
+ * Tests that this version reads all data written in format version 1, and that a rollback to the
+ * first release works.
+ */
 @ExtendWith(LeakCheck.class)
 class UpgradeTest {
-  /** FillTopics uses another codec for each. */
+  /** FillTopics uses a different compression codec for each topic. */
   private static final List<String> TOPICS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private static final String TRANSACTIONAL_TOPIC = "transactional";
@@ -88,7 +91,10 @@ class UpgradeTest {
         List.of("--bootstrap-server", server.bootstrap(), "--create", "--topic", topic));
   }
 
-  /** Leaves one transaction open, which the next call aborts. */
+  /**
+   * Writes records, transactions and znodes. One transaction is left open, and the next call aborts
+   * it.
+   */
   private static void write(Pair server, String name) {
     run(FillTopics.class.getName(), withTopics(server.bootstrap(), String.valueOf(RECORDS)));
     run(
