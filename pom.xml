@@ -50,7 +50,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.12</nullaway.version>
-    <!-- The stock artifacts that tests compare with. 3.9.2 still has the versions that 4.0 dropped; 4.4.0 has the newest. -->
+    <!-- The Apache releases that tests compare with. 3.9.2 has the protocol versions that 4.0 dropped; 4.4.0 has the newest. -->
     <stock.kafka.version>4.4.0</stock.kafka.version>
     <stock.kafka.old.version>3.9.2</stock.kafka.old.version>
     <kerby.version>2.1.0</kerby.version>
@@ -61,7 +61,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- Event loops, buffers and native transports: every byte we receive or send goes through it. -->
+      <!-- Event loops, buffers and native transports for all network I/O. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -69,13 +69,13 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- The multi-producer queues that lanes are made of. -->
+      <!-- The multi-producer queues behind lanes. -->
       <dependency>
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
       </dependency>
-      <!-- Kafka's three native codecs; each is loaded only when a batch that uses it must be opened. -->
+      <!-- Kafka's three native codecs. Each is loaded when the first batch that uses it is decompressed. -->
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
@@ -91,15 +91,15 @@
         <artifactId>lz4-java</artifactId>
         <version>${lz4-java.version}</version>
       </dependency>
-      <!-- Regular expressions of clients, matched in linear time: java.util.regex may take for ever. Stock has the same for the same. -->
+      <!-- Matches client-supplied regular expressions in linear time, unlike java.util.regex. Apache Kafka uses it too. -->
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
       </dependency>
-      <!-- Derived state, such as checkpoints of coordinators: a tested store with a write-ahead log that we need not write. Kept by
-           its author; its classes load when a store is first opened, so a start costs nothing. It asks for what it needs by ranges of
-           versions, which would change a build from day to day, so each is named here; its lz4 is an old one. -->
+      <!-- Stores derived state, such as coordinator checkpoints, with a write-ahead log. It is maintained by its author, and
+           its classes load when the first store is opened, so it adds nothing to the start. Its dependencies are version
+           ranges, so each is pinned here to keep the build reproducible; the lz4 that it asks for is outdated. -->
       <dependency>
         <groupId>org.mapdb</groupId>
         <artifactId>mapdb</artifactId>
@@ -159,7 +159,7 @@
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
       </dependency>
-      <!-- Kafka's znodes hold JSON: the streaming core alone (no data binding, no reflection), kept by FasterXML. -->
+      <!-- Parses the JSON in Kafka's znodes. Only the streaming core (no data binding, no reflection); maintained by FasterXML. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
@@ -179,7 +179,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- The import rules of the house, checked on the compiled classes. -->
+      <!-- Checks the dependency rules between packages on the compiled classes. -->
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
@@ -203,7 +203,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- Stock codecs and schemas, to compare ours with. -->
+      <!-- Apache Kafka's codecs and schemas, as the reference in tests. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
@@ -216,7 +216,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- What an application of Kafka Streams is compiled with; it runs with the jars of a release. -->
+      <!-- Compiles the Kafka Streams test applications, which run with the jars of each tested release. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-streams</artifactId>
@@ -229,7 +229,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- The stock schemas of what is kept in __consumer_offsets, to compare ours with. -->
+      <!-- Apache Kafka's record schemas for __consumer_offsets, as the reference in tests. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-group-coordinator</artifactId>
@@ -242,7 +242,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- The same of __transaction_state. -->
+      <!-- Apache Kafka's record schemas for __transaction_state. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-transaction-coordinator</artifactId>
@@ -255,7 +255,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- The same of __share_group_state. -->
+      <!-- Apache Kafka's record schemas for __share_group_state. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-share-coordinator</artifactId>
@@ -292,7 +292,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- What applications build on ZooKeeper with: its recipes are exercised against our server. -->
+      <!-- Curator's recipes are tested against Castellan. -->
       <dependency>
         <groupId>org.apache.curator</groupId>
         <artifactId>curator-client</artifactId>
@@ -373,14 +373,14 @@
         <version>2.18.1</version>
         <scope>test</scope>
       </dependency>
-      <!-- The stock ZooKeeper server, started inside tests, counts with it. -->
+      <!-- The metrics library of the Apache ZooKeeper server that tests embed. -->
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
         <version>4.1.12.1</version>
         <scope>test</scope>
       </dependency>
-      <!-- Stock's comparison of snapshots, started inside a test, reads its arguments with it. -->
+      <!-- The argument parser of Apache ZooKeeper's SnapshotComparer, which a test runs. -->
       <dependency>
         <groupId>commons-cli</groupId>
         <artifactId>commons-cli</artifactId>
@@ -421,11 +421,11 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <!-- Two processes side by side: most of a test is waiting, for disks, clocks and other processes. -->
+            <!-- Two test JVMs, because tests mostly wait for disks, timers and other processes. -->
             <forkCount>2</forkCount>
             <systemPropertyVariables>
               <castellan.fork>${surefire.forkNumber}</castellan.fork>
-              <!-- Of brokers inside the tests' process, so that their loops race on small machines too. -->
+              <!-- Embedded brokers get several event loops, so that races also show on small machines. -->
               <castellan.network.threads>2</castellan.network.threads>
               <!-- Tests share a JVM, so one test's log lines must not suppress those that the next one checks. -->
               <castellan.log.burst>0</castellan.log.burst>
@@ -441,7 +441,7 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- Strings joined by plain code: the JVM's default builds classes for it while the server starts. -->
+              <!-- Inline string concatenation: the default generates classes at run time, which slows the start. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
@@ -462,7 +462,7 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>house-rules</id>
+            <id>enforce-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
@@ -476,7 +476,7 @@
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <bannedDependencies>
-                  <message>Stock Kafka and ZooKeeper are for tests only: nothing that we ship may depend on them.</message>
+                  <message>Apache Kafka and ZooKeeper are test dependencies only. No shipped artifact may depend on them.</message>
                   <excludes>
                     <exclude>org.apache.kafka:*:*:*:compile</exclude>
                     <exclude>org.apache.kafka:*:*:*:runtime</exclude>
@@ -493,7 +493,7 @@
   </build>
 
   <profiles>
-    <!-- What `mvn verify` checks besides the tests. -Dquick leaves it out, for the inner loop only. -->
+    <!-- The static checks of `mvn verify`. -Dquick skips them, for local iteration only. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -549,7 +549,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- The same tests with ten times as many kills: 20 rounds of kill -9 each instead of 2. -->
+    <!-- Every supported client and server release, and 20 rounds of kill -9 instead of 2. -->
     <profile>
       <id>full-matrix</id>
       <properties>

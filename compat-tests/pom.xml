@@ -10,17 +10,17 @@
   </parent>
 
   <artifactId>castellan-compat-tests</artifactId>
-  <name>Castellan: stock tools, clients and servers against ours</name>
+  <name>Castellan: compatibility tests with Apache tools, clients and servers</name>
 
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-server</artifactId>
       <version>${project.version}</version>
-      <!-- Not on a compile path: our server is started as a process, like everybody's. -->
+      <!-- Not a compile dependency: the tests start Castellan as a separate process. -->
       <scope>runtime</scope>
     </dependency>
-    <!-- The messages that are sent as no client would: its tests have them checked by stock's own classes. -->
+    <!-- Builds requests that no real client sends. This module's own tests check its encoding against Apache's classes. -->
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-kafka-protocol</artifactId>
@@ -39,7 +39,7 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- What our small load clients are compiled with; they run with the clients of a stock release. -->
+    <!-- Compiles the small load clients, which run with the client jars of each Apache release. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
@@ -103,7 +103,7 @@
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- The class path that our server is started with, and nothing of the tests. -->
+          <!-- Castellan's run-time class path, without test dependencies. -->
           <execution>
             <id>server-class-path</id>
             <phase>process-test-resources</phase>
@@ -115,7 +115,7 @@
               <outputFile>${project.build.directory}/castellan.classpath</outputFile>
             </configuration>
           </execution>
-          <!-- What bin/castellan bench runs with, besides this module's own classes. -->
+          <!-- The class path of bin/castellan bench, besides this module's classes. -->
           <execution>
             <id>bench-class-path</id>
             <phase>process-test-resources</phase>
@@ -135,7 +135,7 @@
           <systemPropertyVariables>
             <castellan.classpath.file>${project.build.directory}/castellan.classpath</castellan.classpath.file>
             <castellan.matrix>${castellan.matrix}</castellan.matrix>
-            <!-- Where stock jars are, and how they are fetched when they are not there. -->
+            <!-- The local repository of the Apache jars, and the Maven that fetches missing ones. -->
             <castellan.maven.repository>${settings.localRepository}</castellan.maven.repository>
             <castellan.maven.settings>${session.request.userSettingsFile.path}</castellan.maven.settings>
             <castellan.maven.home>${maven.home}</castellan.maven.home>

@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>castellan-kafka-protocol</artifactId>
-  <name>Castellan: the wire and the record formats of Kafka</name>
+  <name>Castellan: Kafka wire protocol and record formats</name>
 
   <dependencies>
     <dependency>
@@ -85,12 +85,12 @@
 
   <build>
     <plugins>
-      <!-- The last release with the versions that 4.0 dropped: loaded apart from the newest, which is on the test class path. -->
+      <!-- The last release with the protocol versions that 4.0 dropped. Tests load it in a separate class loader. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>old-stock-clients</id>
+            <id>old-apache-clients</id>
             <phase>process-test-resources</phase>
             <goals>
               <goal>copy</goal>

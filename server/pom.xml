@@ -39,7 +39,7 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-base</artifactId>
     </dependency>
-    <!-- HTTP/1.1 of the admin server and of the metrics; nothing is compressed there. -->
+    <!-- HTTP/1.1 for the AdminServer and the metrics endpoints, without compression. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http</artifactId>
@@ -157,10 +157,10 @@
   </dependencies>
 
   <build>
-    <!-- Without a version in it, so that the scripts in bin/ know the name. -->
+    <!-- The name has no version, so that the scripts in bin/ can find the jar. -->
     <finalName>castellan-server</finalName>
     <plugins>
-      <!-- What the scripts start: the jar, and beside it lib/ with all that it needs at run time. -->
+      <!-- The scripts run this jar, with its run-time dependencies in lib/ beside it. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
@@ -172,7 +172,7 @@
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
             <manifestEntries>
-              <!-- Netty's buffers are then not filled with zeros when they are made: 8 MB less at rest. -->
+              <!-- Lets Netty allocate direct buffers without zeroing them, so unused pages take no memory. -->
               <Add-Opens>java.base/java.nio</Add-Opens>
             </manifestEntries>
           </archive>

@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>castellan-zk-protocol</artifactId>
-  <name>Castellan: the wire and the disk formats of ZooKeeper</name>
+  <name>Castellan: ZooKeeper wire protocol and file formats</name>
 
   <dependencies>
     <dependency>
