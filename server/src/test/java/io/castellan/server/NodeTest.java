@@ -61,7 +61,9 @@ class NodeTest {
     try (Node node = Node.start(zooKeeper(port), config)) {
       StartException refused = assertThrows(StartException.class, () -> Node.start(null, config));
       assertEquals(
-          directory.resolve("logs") + ": directory is in use: another process holds .lock",
+          directory.resolve("logs")
+              + ": directory is in use: another process holds .lock. Stop that process or configure"
+              + " another directory",
           refused.getMessage());
       ZooCfg samePort =
           ZooCfg.of(
@@ -70,7 +72,8 @@ class NodeTest {
       for (int i = 0; i < 2; i++) {
         refused = assertThrows(StartException.class, () -> Node.start(samePort, null));
         assertTrue(
-            String.valueOf(refused.getMessage()).startsWith("listen: 0.0.0.0:" + port + " ("),
+            String.valueOf(refused.getMessage())
+                .startsWith("Cannot listen on 0.0.0.0:" + port + " ("),
             refused.getMessage());
       }
     }

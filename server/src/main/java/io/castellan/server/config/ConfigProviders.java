@@ -214,9 +214,9 @@ final class ConfigProviders {
           throw new ConfigException(
               classKey
                   + ": "
-                  + (type.isEmpty() ? "an empty class name" : type)
-                  + " is not supported. Castellan cannot load custom config providers; use"
-                  + " FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider from "
+                  + (type.isEmpty() ? "not set" : type + " is not supported")
+                  + ". Castellan cannot load custom config providers; use FileConfigProvider,"
+                  + " DirectoryConfigProvider or EnvVarConfigProvider from "
                   + CLASSES
                   + "*");
     };

@@ -2,19 +2,19 @@ package io.castellan.server.http;
 
 import io.netty.buffer.ByteBuf;
 
-/** Takes the body of a request, piece by piece, on the connection's event loop. */
+/** Receives the body of a request in chunks, on the connection's event loop. */
 public interface HttpBody {
   /**
-   * A piece.
+   * Receives one chunk.
    *
-   * @param piece the taker's to release
-   * @param next to be run, by any thread, when the next piece may come
+   * @param piece the chunk, which the consumer must release
+   * @param next to be run, on any thread, when the consumer is ready for the next chunk
    */
   void onPiece(ByteBuf piece, Runnable next);
 
-  /** That was all. */
+  /** Called after the last chunk. */
   void onEnd();
 
-  /** The connection is gone before the end; there is nobody to answer. */
+  /** Called if the connection closes before the end of the body. No response can be sent. */
   void onAborted();
 }

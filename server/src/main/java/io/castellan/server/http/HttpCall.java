@@ -12,7 +12,7 @@ import java.util.Map;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/** A request, and the way to answer it. Any thread may answer, once. */
+/** An HTTP request and the means to respond to it. Any thread may respond, once. */
 public final class HttpCall {
   private final HttpConnection connection;
   private final HttpRequest request;
@@ -21,7 +21,9 @@ public final class HttpCall {
   private @Nullable Runnable onEnd;
 
   /**
-   * @throws IllegalArgumentException when the address is not one
+   * Wraps a request.
+   *
+   * @throws IllegalArgumentException if the URI is malformed
    */
   HttpCall(HttpConnection connection, HttpRequest request) {
     this.connection = connection;
@@ -32,14 +34,14 @@ public final class HttpCall {
   }
 
   /**
-   * Have something run when this call is over: the answer has left for the client, or the
-   * connection is gone. Within {@link HttpService#handle}, once.
+   * Registers an action to run when the response has been written or the connection has closed. May
+   * be called once, from {@link HttpService#handle}.
    */
   public void onEnd(Runnable action) {
     onEnd = action;
   }
 
-  /** It is over. On the event loop; only the first time counts. */
+  /** Runs the end action at most once. Called on the event loop. */
   void end() {
     Runnable action = onEnd;
     onEnd = null;
@@ -48,33 +50,33 @@ public final class HttpCall {
     }
   }
 
-  /** Such as {@code GET}. */
+  /** Returns the HTTP method, such as {@code GET}. */
   public String method() {
     return request.method().name();
   }
 
-  /** The path, decoded, without the query. */
+  /** Returns the decoded path without the query. */
   public String path() {
     return path;
   }
 
-  /** The first value of a parameter of the query, or null. */
+  /** Returns the first value of a query parameter, or null. */
   public @Nullable String parameter(String name) {
     List<String> values = query.get(name);
     return values == null || values.isEmpty() ? null : values.get(0);
   }
 
-  /** The value of a header, or null. */
+  /** Returns the value of a header, or null. */
   public @Nullable String header(String name) {
     return request.headers().get(name);
   }
 
-  /** The client's address, without the port. */
+  /** Returns the client's IP address. */
   public String remoteAddress() {
     return connection.remoteAddress();
   }
 
-  /** The subject of the certificate that the client has shown by TLS; null for none. */
+  /** Returns the subject of the client's TLS certificate, or null if there is none. */
   public @Nullable X500Principal certificateSubject() {
     return connection.certificateSubject();
   }
@@ -92,28 +94,24 @@ public final class HttpCall {
         || HttpUtil.getContentLength(request, 0L) > 0;
   }
 
-  /** Take the body; the answer is given when it has ended. */
+  /** Streams the request body to a consumer. The caller responds after the body has ended. */
   public void receive(HttpBody body) {
     connection.receive(this, body);
   }
 
-  /** Answer with a text. */
+  /** Sends a text response. */
   public void answer(int status, @Nullable String contentType, String text) {
     answer(status, contentType, Map.of(), text);
   }
 
-  /**
-   * Answer with a text.
-   *
-   * @param headers further headers
-   */
+  /** Sends a text response with additional headers. */
   public void answer(
       int status, @Nullable String contentType, Map<String, String> headers, String text) {
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
     connection.answer(this, status, contentType, headers, body);
   }
 
-  /** Answer with a file, which is sent as it is now. */
+  /** Sends a file's current contents as the response. */
   public void answerFile(String contentType, Map<String, String> headers, Path file) {
     connection.answerFile(this, contentType, headers, file);
   }

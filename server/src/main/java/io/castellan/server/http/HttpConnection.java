@@ -38,22 +38,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection. Owned by its event loop; whoever answers from elsewhere is sent there.
+ * Handles one HTTP connection. Owned by its event loop; responses from other threads are handed to
+ * that loop.
  *
- * <p>While a request waits for its answer, or a piece of a body for being stored, nothing is read
- * from the socket, and what one read has brought already is held back.
+ * <p>While a request awaits its response or a body chunk is being stored, reading from the socket
+ * is paused and messages that were already decoded are queued.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
   private static final int FILE_CHUNK_BYTES = 64 * 1024;
 
-  /** What stock tells browsers: to come by TLS only, for a day. */
+  /** The HSTS header that Apache ZooKeeper sends: use only HTTPS for one day. */
   private static final String STRICT_TRANSPORT = "max-age=86400; includeSubDomains";
 
   /**
-   * How much input is decoded at a time outside a body. It holds fewer requests than the 128 that
-   * the codec lets wait for a response.
+   * The amount of input decoded at a time outside a body. It holds fewer than the 128 pipelined
+   * requests that the codec allows.
    */
   private static final int HEAD_CHUNK_BYTES = 512;
 
@@ -67,7 +68,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private boolean inputDrained;
   private boolean closing;
 
-  /** The answer waits for a client that does not read. */
+  /** True while a response is being written, which can stall if the client does not read. */
   private boolean answering;
 
   private final Deque<Object> held = new ArrayDeque<>();
@@ -86,7 +87,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return body == null ? Math.min(HEAD_CHUNK_BYTES, input.readableBytes()) : input.readableBytes();
   }
 
-  /** The subject of the certificate that the client has shown; null for none. */
+  /** Returns the subject of the client's TLS certificate, or null if there is none. */
   @Nullable X500Principal certificateSubject() {
     SslHandler tls = tls();
     try {
@@ -115,7 +116,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     pump();
   }
 
-  /** Handles what is held back, as far as that goes, and then reads on or does not. */
+  /** Handles queued messages until the connection is busy, then pauses or resumes reading. */
   private void pump() {
     while (!held.isEmpty() && !isBusy()) {
       Object message = held.remove();
@@ -129,7 +130,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     gate.setPaused(isBusy());
     if (inputDrained && !isBusy()) {
-      close(); // all is answered, or the last request is incomplete
+      close(); // all responses are sent, or the last request is incomplete
     }
   }
 
@@ -170,7 +171,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void onContent(HttpContent content) {
     HttpBody taker = body;
     if (taker == null) {
-      content.release(); // the empty end of a request without a body
+      content.release(); // the empty last chunk of a request without a body
       return;
     }
     boolean last = content instanceof LastHttpContent;
@@ -190,7 +191,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void afterPiece(HttpBody taker, boolean last) {
     storing = false;
     if (body != taker) {
-      return; // the connection is gone, or the call was answered before the body's end
+      return; // the connection closed, or the response was sent before the body ended
     }
     if (last) {
       body = null;
@@ -251,7 +252,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             if (call.method().equals(HttpMethod.HEAD.name())) {
               open.close();
             } else {
-              // What is encrypted must pass through our hands.
+              // TLS cannot use zero-copy transfer.
               channel.write(
                   tls() == null
                       ? new DefaultFileRegion(open, 0, size)
@@ -259,14 +260,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             }
             after(call, channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT), keepAlive);
           } catch (IOException e) {
-            log.error("file could not be sent file={}", file, e);
+            log.error("Failed to send a file over HTTP file={}", file, e);
             channel.close();
           }
         },
         () -> {});
   }
 
-  /** Fills in the headers; returns whether another request may follow. */
+  /** Sets the response headers and returns whether the connection stays open. */
   private boolean complete(
       HttpCall call,
       HttpResponse response,
@@ -303,7 +304,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         });
   }
 
-  /** Runs a step of the current call on the event loop, or its alternative when it is over. */
+  /**
+   * Runs a step of the current call on the event loop, or the fallback if the call has already
+   * ended.
+   */
   private void onLoop(HttpCall call, Runnable step, Runnable tooLate) {
     Runnable checked =
         () -> {
@@ -352,9 +356,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof IOException) {
-      log.debug("connection lost, {} client={}", cause.getMessage(), channel.remoteAddress());
+      log.debug("HTTP connection lost: {} client={}", cause.getMessage(), channel.remoteAddress());
     } else {
-      log.error("connection closed, unexpected client={}", channel.remoteAddress(), cause);
+      log.error(
+          "Closing the HTTP connection after an unexpected error client={}",
+          channel.remoteAddress(),
+          cause);
     }
     channel.close();
   }

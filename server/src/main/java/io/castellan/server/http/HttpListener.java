@@ -14,7 +14,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A port that speaks HTTP. */
+/** A listening port that serves HTTP or HTTPS. */
 public final class HttpListener implements AutoCloseable {
   private final Listener listener;
 
@@ -23,11 +23,11 @@ public final class HttpListener implements AutoCloseable {
   }
 
   /**
-   * Listen for plain HTTP.
+   * Listens for plain HTTP.
    *
-   * @param transport whose loops serve the port
-   * @param idleMs how long a connection may stay silent; 0 for ever
-   * @throws IOException when the port cannot be had; its message names the address
+   * @param transport supplies the event loops
+   * @param idleMs the idle timeout of a connection; 0 for none
+   * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
       Transport transport, InetSocketAddress address, long idleMs, HttpService service)
@@ -36,12 +36,12 @@ public final class HttpListener implements AutoCloseable {
   }
 
   /**
-   * Listen.
+   * Listens for HTTP, optionally over TLS.
    *
-   * @param transport whose loops serve the port
-   * @param idleMs how long a connection may stay silent; 0 for ever
-   * @param tls how the port speaks it; null for plain HTTP
-   * @throws IOException when the port cannot be had; its message names the address
+   * @param transport supplies the event loops
+   * @param idleMs the idle timeout of a connection; 0 for none
+   * @param tls the port's TLS setup, or null for plain HTTP
+   * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
       Transport transport,
@@ -64,7 +64,7 @@ public final class HttpListener implements AutoCloseable {
                 HttpConnection connection = new HttpConnection(channel, service);
                 channel
                     .pipeline()
-                    // Bytes that the client takes of a long answer are signs of life too.
+                    // Progress in writing a long response also counts as activity.
                     .addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
                 connection.gate().install(tls != null);
                 channel
@@ -76,7 +76,7 @@ public final class HttpListener implements AutoCloseable {
             }));
   }
 
-  /** The address that was bound, with the port that was chosen. */
+  /** Returns the bound address, including the actual port. */
   public InetSocketAddress address() {
     return listener.address();
   }

@@ -1,11 +1,11 @@
 package io.castellan.server.http;
 
-/** What is behind a port. */
+/** Handles the requests of an HTTP port. */
 @FunctionalInterface
 public interface HttpService {
   /**
-   * Answer a request, now or later; on the connection's event loop, which must not be kept. Every
-   * call is answered once.
+   * Handles a request on the connection's event loop, which must not be blocked. Every call must
+   * get exactly one response, now or later.
    */
   void handle(HttpCall call);
 }

@@ -1,13 +1,14 @@
 /**
- * HTTP/1.1 for administrators: one listener, a handful of paths, one request of a connection at a
- * time.
+ * A small HTTP/1.1 server for the admin and metrics endpoints, which handles one request per
+ * connection at a time.
  *
- * <p>A connection reads only when it can go on: the next request once the last is answered, the
- * next piece of a body once the last is stored. So memory is bounded by what one read brings,
- * whatever is sent. A body is never gathered; who wants one takes it piece by piece.
+ * <p>A connection reads only when it can make progress: the next request after the previous
+ * response, and the next body chunk after the previous one is stored. Memory is therefore bounded
+ * by one socket read, whatever the client sends. Bodies are streamed in chunks and never
+ * aggregated.
  *
- * <p>Rejected: an aggregating handler, which would hold a whole snapshot in memory; a router with
- * patterns, for paths that are a lookup in a map.
+ * <p>Rejected alternatives: an aggregating handler would hold a whole snapshot in memory, and a
+ * pattern-based router is unnecessary for paths that are a map lookup.
  */
 @NullMarked
 package io.castellan.server.http;

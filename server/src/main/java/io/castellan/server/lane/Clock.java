@@ -1,9 +1,11 @@
 package io.castellan.server.lane;
 
-/** The two times of the world, handed in so that tests and simulations can make their own. */
+/**
+ * A source of monotonic and wall-clock time, injected so that tests and simulations can control it.
+ */
 public interface Clock {
 
-  /** The clock of the machine. */
+  /** The system clock. */
   Clock SYSTEM =
       new Clock() {
         @Override
@@ -17,13 +19,16 @@ public interface Clock {
         }
       };
 
-  /** Monotonic nanoseconds with an arbitrary origin: for durations and deadlines. */
+  /** Returns monotonic nanoseconds from an arbitrary origin, for durations and deadlines. */
   long nanoTime();
 
-  /** Milliseconds since 1970 UTC, which may jump: for what is stored or shown. */
+  /**
+   * Returns milliseconds since the Unix epoch, for timestamps that are stored or shown. The value
+   * may jump.
+   */
   long wallClockMs();
 
-  /** Monotonic milliseconds with an arbitrary origin. */
+  /** Returns monotonic milliseconds from an arbitrary origin. */
   default long monotonicMs() {
     return nanoTime() / 1_000_000;
   }

@@ -19,33 +19,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread with one queue, which owns mutable objects.
+ * A single-threaded executor with one queue, which owns mutable objects.
  *
- * <p>One thread at a time <em>holds</em> the lane: while there is work its own one, and otherwise
- * nobody. A lane whose tasks never wait for anything may also be lent: {@link #executeHere} lets a
- * thread that brings work to an idle lane hold it and run that work itself, which spares waking one
- * thread and, for an answer, waking the other again. To whom the lane belongs is then a question of
- * who holds it; what it owns is handed from holder to holder like through a lock that nobody ever
- * waits for.
+ * <p>One thread at a time <em>holds</em> the lane. Normally that is the lane's own thread while
+ * there is work, and no thread otherwise. If a lane's tasks never block, {@link #executeHere} lets
+ * a submitting thread hold the idle lane and run the work inline, which saves one wake-up for the
+ * task and another for its response. Ownership of the lane's state passes from holder to holder, as
+ * with a lock that submitters never wait for.
  *
- * <p>Tasks run one at a time in the order in which each submitter put them in. After the lane has
- * taken what was queued (at most {@link #MAX_BATCH} tasks, so that hooks are never starved) it runs
- * its drained hooks, in the order in which they were registered; a hook may queue more tasks.
+ * <p>Tasks run one at a time, in submission order per submitter. After draining the queue (at most
+ * {@link #MAX_BATCH} tasks, so that hooks are never starved), the lane runs its drained hooks in
+ * registration order. A hook may queue more tasks.
  *
- * <p>A task or hook that throws has broken an invariant: the lane stops at once, so that nothing
- * builds on state that may be wrong, and tells its failure handler, which in production ends the
- * process. What was acknowledged is on disk.
+ * <p>A task or hook that throws has broken an invariant. The lane stops immediately, so that
+ * nothing builds on possibly corrupt state, and calls its failure handler, which halts the process
+ * in production. Everything that was acknowledged is already on disk.
  *
- * <p>A lane that is never started can be driven by hand with {@link #runOnce}: tests and
- * simulations run the very same objects on their own thread.
+ * <p>A lane that is never started can be driven with {@link #runOnce}, so tests and simulations run
+ * the same objects on their own thread.
  */
 public final class Lane implements Executor, AutoCloseable {
-  /** How many tasks run between two rounds of drained hooks. */
+  /** The maximum number of tasks between two runs of the drained hooks. */
   public static final int MAX_BATCH = 1024;
 
   /**
-   * How many tasks a borrower runs: its own, and the few that others queued meanwhile. The lane's
-   * thread goes on with the rest, for the borrower has work of its own.
+   * The maximum number of tasks that a caller runs inline. The lane's thread runs the rest, because
+   * the caller has its own work.
    */
   static final int MAX_LENT_BATCH = 16;
 
@@ -68,16 +67,18 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean threadWaitsForHold;
   private volatile boolean closing;
   private volatile boolean failed;
-  // Owned by the holder.
+  // Owned by the thread that holds the lane.
   private long timerSequence;
   private @Nullable Executor borrowerLater;
   private @Nullable Timer alarm;
 
   /**
-   * @param name the thread's name
-   * @param capacity how many queued tasks {@link #tryExecute} lets stand before it refuses
-   * @param clock for timers
-   * @param onFailure told, on the lane, of the throwable that ended it
+   * Creates a lane without starting it.
+   *
+   * @param name the thread name
+   * @param capacity the queue depth at which {@link #tryExecute} rejects tasks
+   * @param clock the clock for timers
+   * @param onFailure called on the lane with the throwable that stopped it
    */
   public Lane(String name, int capacity, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     this.name = name;
@@ -86,7 +87,7 @@ public final class Lane implements Executor, AutoCloseable {
     this.onFailure = onFailure;
   }
 
-  /** Start the lane's own thread. */
+  /** Starts the lane's thread. */
   public void start() {
     Thread started = new Thread(this::run, name);
     thread = started;
@@ -94,10 +95,10 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Run a task on the lane unless its queue is full: for new work, at the edge.
+   * Submits new work unless the queue is full.
    *
-   * @return false when refused; the refusal is counted, and the caller stops reading from whoever
-   *     sent the work
+   * @return false if the task was rejected; the rejection is counted, and the caller should stop
+   *     reading from the sender
    */
   public boolean tryExecute(Runnable task) {
     if (closing || queue.size() >= capacity) {
@@ -108,7 +109,7 @@ public final class Lane implements Executor, AutoCloseable {
     return true;
   }
 
-  /** Run a task on the lane: for the rest of work that was admitted already. Never refused. */
+  /** Submits the continuation of work that was already admitted. Never rejects a task. */
   @Override
   public void execute(Runnable task) {
     enqueue(task);
@@ -116,14 +117,14 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * {@link #execute} for a task that may wait for a disk or take long, on a lane that is lent: a
-   * borrower leaves it, and all behind it, to the lane's own thread.
+   * Like {@link #execute}, for a task that may block or take long. It never runs inline: this task
+   * and all tasks behind it are left to the lane's own thread.
    */
   public void executeUnlent(Runnable task) {
     execute(new Unlent(task));
   }
 
-  /** {@link #enqueue} for such a task. */
+  /** Like {@link #enqueue}, for a task that must run on the lane's own thread. */
   public void enqueueUnlent(Runnable task) {
     enqueue(new Unlent(task));
   }
@@ -136,19 +137,22 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Put a task into the queue as {@link #execute} does, without waking the lane: the caller calls
-   * {@link #wake} or {@link #runHere} shortly, after more tasks. A lane that is held may run it
-   * before.
+   * Queues a task without waking the lane. The caller must call {@link #wake} or {@link #runHere}
+   * soon, typically after queueing more tasks. A lane that is already held may run the task
+   * earlier.
    *
-   * <p>The queue makes its last steps visible in order, but not at once. Without the fences of
-   * those two the look at the holder could come before them, find a holder that has already seen an
-   * empty queue, and leave the task to nobody.
+   * <p>The queue publishes with release stores only. Without the fences in those two methods, the
+   * read of the holder could be reordered before the offer and see a holder that has already found
+   * the queue empty, so the task would never run.
    */
   public void enqueue(Runnable task) {
     queue.offer(task);
   }
 
-  /** Wake the lane unless somebody holds it. From any thread, after {@link #enqueue}. */
+  /**
+   * Wakes the lane's thread unless the lane is held. May be called on any thread after {@link
+   * #enqueue}.
+   */
   public void wake() {
     VarHandle.fullFence(); // see enqueue()
     if (holder.get() == null) {
@@ -157,12 +161,12 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Run a task on the lane, and if nobody holds it, here and now: for lanes whose tasks never wait,
-   * and for callers that can spare the time of a few tasks. Never refused.
+   * Submits a task and runs it on the calling thread if the lane is idle. Only for lanes whose
+   * tasks never block, and callers that can afford to run a few tasks. Never rejects a task.
    *
-   * <p>It may have run on return, or run later on another thread. What the calling thread has put
-   * into the queue before runs before it either way. A caller that holds the lane already, because
-   * this is called from one of its tasks, only queues.
+   * <p>The task may have run when this returns, or may run later on another thread. Either way it
+   * runs after the tasks that this thread queued earlier. A call from one of the lane's own tasks
+   * only queues.
    */
   public void executeHere(Runnable task) {
     enqueue(task);
@@ -170,17 +174,19 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * The same, by a thread that runs tasks of its own afterwards.
+   * Runs a task inline if possible, and offers the lane's tasks an executor on the calling thread.
    *
-   * @param later runs a task soon, on the calling thread: for tasks of this lane, which find it by
-   *     {@link #borrowerLater}
+   * @param later runs a task soon on the calling thread; tasks get it from {@link #borrowerLater}
    */
   public void executeHere(Runnable task, Executor later) {
     enqueue(task);
     runHere(later);
   }
 
-  /** {@link #executeHere} for new work, which a full queue refuses as in {@link #tryExecute}. */
+  /**
+   * Like {@link #executeHere}, but rejects new work when the queue is full, as {@link #tryExecute}
+   * does.
+   */
   public boolean tryExecuteHere(Runnable task) {
     if (closing || queue.size() >= capacity) {
       refused.increment();
@@ -190,7 +196,10 @@ public final class Lane implements Executor, AutoCloseable {
     return true;
   }
 
-  /** Run what has been put in with {@link #enqueue}, as {@link #executeHere} does. */
+  /**
+   * Runs the tasks queued with {@link #enqueue} inline if the lane is idle, as {@link #executeHere}
+   * does.
+   */
   public void runHere() {
     runHere(null);
   }
@@ -198,9 +207,9 @@ public final class Lane implements Executor, AutoCloseable {
   private void runHere(@Nullable Executor later) {
     VarHandle.fullFence(); // see enqueue()
     Thread caller = Thread.currentThread();
-    // Whoever holds the lane looks at the queue once more after letting go of it.
+    // The current holder checks the queue again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      return; // nor is its own thread, with timers to serve, ever overtaken twice
+      return; // also never overtake the lane's waiting thread, which has timers to run
     }
     try {
       borrowerLater = later;
@@ -208,7 +217,7 @@ public final class Lane implements Executor, AutoCloseable {
       borrowerLater = null;
     } catch (Throwable broken) {
       fail(broken);
-      return; // and nobody ever holds the lane again
+      return; // the failed lane is never released
     }
     boolean earlierAlarm = !Objects.equals(timers.peek(), alarm);
     holder.set(null);
@@ -218,8 +227,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs what has queued, timers aside: they are for the lane's thread, which wakes for them. What
-   * comes meanwhile is a little more of the same, and cheaper done than a thread woken for it.
+   * Runs queued tasks inline, leaving timers to the lane's thread. Tasks that arrive meanwhile also
+   * run, up to the limit, because that is cheaper than waking a thread.
    */
   private void runLent() {
     int ran = 0;
@@ -230,15 +239,17 @@ public final class Lane implements Executor, AutoCloseable {
     } while (step > 0 && ran < MAX_LENT_BATCH && !queue.isEmpty() && !threadWaitsForHold);
   }
 
-  /** Whether a thread runs this lane that has other things to do. For tasks of this lane. */
+  /**
+   * Returns whether the current task is running inline on a caller's thread. For tasks of this lane
+   * only.
+   */
   public boolean isLent() {
     return !Thread.currentThread().equals(thread);
   }
 
   /**
-   * Let more queue before the task that calls this goes on: the lane stays held, so nobody is woken
-   * for what comes meanwhile. Not for long, and not at all on a thread that has only borrowed the
-   * lane. On the lane only.
+   * Parks briefly so that more tasks can queue up. The lane stays held, so submitters cause no
+   * wake-up. Does nothing when running inline. Call only on the lane.
    */
   public void linger(long nanos) {
     if (!isLent() && !closing) {
@@ -247,17 +258,17 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Where the thread that holds this lane runs what it has to do next, if it has borrowed the lane
-   * and said so; else null. On the lane only.
+   * Returns the executor that the inline caller supplied, or null if there is none. Call only on
+   * the lane.
    */
   public @Nullable Executor borrowerLater() {
     return borrowerLater;
   }
 
   /**
-   * Run a task after a delay. On the lane only.
+   * Schedules a task. Call only on the lane.
    *
-   * @param delayMs milliseconds from now; 0 or less is as soon as possible
+   * @param delayMs the delay; 0 or less runs the task as soon as possible
    */
   public Timer schedule(long delayMs, Runnable task) {
     assertOwner();
@@ -268,19 +279,19 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Run a hook after every drain that ran at least one task or timer. Before {@link #start} or on
-   * the lane.
+   * Registers a hook to run after every drain that ran at least one task or timer. Call before
+   * {@link #start} or on the lane.
    */
   public void onDrained(Runnable hook) {
     drainedHooks.add(hook);
   }
 
-  /** Whether the calling thread holds this lane. */
+  /** Returns whether the calling thread holds this lane. */
   public boolean isOwner() {
     return Thread.currentThread() == holder.get();
   }
 
-  /** Whether nobody holds this lane and its thread is parked. */
+  /** Returns whether the lane is not held and its thread is parked. */
   boolean isIdle() {
     Thread own = thread;
     return own != null
@@ -288,48 +299,48 @@ public final class Lane implements Executor, AutoCloseable {
         && EnumSet.of(Thread.State.WAITING, Thread.State.TIMED_WAITING).contains(own.getState());
   }
 
-  /** Fails unless the calling thread holds this lane (or the lane was never started). */
+  /** Throws unless the calling thread holds this lane or the lane was never started. */
   public void assertOwner() {
     if (thread != null && !isOwner()) {
       throw new IllegalStateException(
-          "lane: "
+          "Lane "
               + name
-              + " (expected: the thread that holds it, found: "
+              + " was accessed from a thread that does not hold it ("
               + Thread.currentThread().getName()
               + ")");
     }
   }
 
-  /** The lane's clock. */
   public Clock clock() {
     return clock;
   }
 
-  /** The lane's name. */
   public String name() {
     return name;
   }
 
-  /** How many tasks stand in the queue now. */
+  /** Returns the number of queued tasks. */
   public int depth() {
     return queue.size();
   }
 
-  /** Whether somebody waits for what runs now: more has queued, or the lane is to end. */
+  /**
+   * Returns whether more tasks are queued or the lane is closing, so that a long task should yield.
+   */
   public boolean isAwaited() {
     return closing || !queue.isEmpty();
   }
 
-  /** How many tasks were refused because the queue was full. */
+  /** Returns the number of tasks rejected because the queue was full. */
   public long refusedCount() {
     return refused.sum();
   }
 
   /**
-   * Run what is queued and due, then the drained hooks, on the calling thread: for lanes that were
-   * not started.
+   * Runs due timers, queued tasks and then the drained hooks on the calling thread. For lanes that
+   * were not started.
    *
-   * @return how many tasks and timers ran
+   * @return the number of tasks and timers that ran
    */
   public int runOnce() {
     return drain(runDueTimers(), MAX_BATCH, false);
@@ -360,7 +371,7 @@ public final class Lane implements Executor, AutoCloseable {
     return queue.relaxedPoll();
   }
 
-  /** Refuse new work, run what is queued, and wait for the thread to end, at most ten seconds. */
+  /** Rejects new work, runs the queued tasks and waits up to ten seconds for the thread to exit. */
   @Override
   public void close() {
     closing = true;
@@ -370,7 +381,7 @@ public final class Lane implements Executor, AutoCloseable {
     LockSupport.unpark(thread);
     try {
       if (!stopped.await(10, TimeUnit.SECONDS)) {
-        log.warn("lane did not stop within 10 s lane={} depth={}", name, depth());
+        log.warn("Lane did not stop within 10 s lane={} queuedTasks={}", name, depth());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -378,19 +389,19 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Whether nothing runs on the lane any more, so that what it owned may be touched by another
-   * thread. True of a lane that was never started.
+   * Returns whether the lane has stopped or was never started, so that another thread may access
+   * its state.
    */
   public boolean hasEnded() {
     return thread == null || stopped.getCount() == 0;
   }
 
-  /** What the lane's thread does; it holds the lane for good when it ends. */
+  /** The main loop of the lane's thread, which never releases the lane once it exits. */
   private void run() {
     try {
       while (hold()) {
         while (runOnce() > 0) {
-          // There may be more by now.
+          // More tasks may have arrived.
         }
         if (closing && queue.isEmpty()) {
           return;
@@ -404,7 +415,7 @@ public final class Lane implements Executor, AutoCloseable {
     }
   }
 
-  /** Waits until the lane is held by its thread; false when it has failed and never will be. */
+  /** Blocks until the lane's thread holds the lane. Returns false if the lane has failed. */
   private boolean hold() {
     Thread own = Thread.currentThread();
     while (!holder.compareAndSet(null, own)) {
@@ -421,10 +432,9 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Parks until there is something to do. The lane is let go before the queue is looked at again: a
-   * producer that offers after that look finds no holder and unparks us; one that offered before it
-   * is found by the look. A borrower that comes in between and sets an earlier alarm unparks us
-   * too.
+   * Parks until there is work. The lane is released before the queue is checked again: a producer
+   * that offers after the check finds no holder and unparks this thread, and an earlier offer is
+   * seen by the check. An inline caller that schedules an earlier timer also unparks it.
    */
   private void letGoAndWait() {
     Timer next = timers.peek();
@@ -448,9 +458,9 @@ public final class Lane implements Executor, AutoCloseable {
     failed = true;
     LockSupport.unpark(thread);
     try {
-      log.error("lane failed and stopped lane={}", name, broken);
+      log.error("Lane stopped after an unexpected error lane={}", name, broken);
     } finally {
-      onFailure.accept(this, broken); // also without the memory for that line
+      onFailure.accept(this, broken); // even if logging runs out of memory
     }
   }
 

@@ -4,11 +4,14 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** Lanes of one kind, over which owners are spread by hash: a key always meets the same lane. */
+/** A fixed group of lanes. Keys are assigned by hash, so a key always maps to the same lane. */
 public final class LaneGroup implements AutoCloseable {
   private final List<Lane> lanes;
 
-  /** See {@link Lane#Lane}; lanes are named {@code name-0}, {@code name-1}, and so on. */
+  /**
+   * Creates lanes named {@code name-0}, {@code name-1} and so on. See {@link Lane#Lane} for the
+   * parameters.
+   */
   public LaneGroup(
       String name, int count, int capacity, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     lanes =
@@ -17,17 +20,17 @@ public final class LaneGroup implements AutoCloseable {
             .toList();
   }
 
-  /** Start every lane. */
+  /** Starts all lanes. */
   public void start() {
     lanes.forEach(Lane::start);
   }
 
-  /** The lane of a hash. */
+  /** Returns the lane for a hash. */
   public Lane of(int hash) {
     return lanes.get(Math.floorMod(hash, lanes.size()));
   }
 
-  /** All lanes. */
+  /** Returns all lanes. */
   public List<Lane> all() {
     return lanes;
   }

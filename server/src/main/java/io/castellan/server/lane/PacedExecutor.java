@@ -6,14 +6,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs tasks that nobody waits for and that keep a disk busy: once no more have come for some time,
- * one after the other, and with pauses in which others have the disk. Any thread.
+ * Runs low-priority, disk-heavy tasks one at a time. It starts after a quiet period without
+ * submissions, and pauses between time slices to leave the disk to other work. Thread-safe.
  */
 public final class PacedExecutor implements Executor {
-  /** How long tasks run before there is a pause. */
+  /** How long tasks run before a pause. */
   private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** How much longer a pause lasts than the turn before it. */
+  /** The length of a pause as a multiple of the preceding slice. */
   private static final int PAUSE_FACTOR = 4;
 
   private final Lane lane;
@@ -24,8 +24,10 @@ public final class PacedExecutor implements Executor {
   private long cameAtMs;
 
   /**
-   * @param lane that the tasks run on
-   * @param quietMs how long no task must have come before any runs
+   * Creates the executor.
+   *
+   * @param lane the lane that runs the tasks
+   * @param quietMs how long after the last submission the tasks start to run
    */
   public PacedExecutor(Lane lane, int quietMs) {
     this.lane = lane;
@@ -55,7 +57,8 @@ public final class PacedExecutor implements Executor {
     Runnable task;
     while (took < TURN_NANOS && (task = waiting.peek()) != null) {
       task.run();
-      waiting.remove(); // not before, or what comes meanwhile would begin a turn of its own
+      // only now, or a task submitted meanwhile would schedule a second slice
+      waiting.remove();
       took = lane.clock().nanoTime() - begun;
     }
     if (!waiting.isEmpty()) {

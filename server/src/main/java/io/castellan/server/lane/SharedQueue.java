@@ -6,14 +6,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue for several lanes that own nothing: each takes the next task when it has done with one,
- * so that a task which waits for a disk holds up no other as long as a lane is free. Any thread.
+ * An executor with one queue shared by several stateless lanes. Each lane takes the next task when
+ * it is free, so a task that blocks on a disk delays no others while any lane is idle. Thread-safe.
  */
 public final class SharedQueue implements Executor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Lane> idle;
 
-  /** Started lanes that have no other work. */
+  /** Creates the executor over started lanes that have no other work. */
   public SharedQueue(LaneGroup lanes) {
     idle = new ConcurrentLinkedQueue<>(lanes.all());
   }
@@ -38,7 +38,7 @@ public final class SharedQueue implements Executor {
     }
     idle.add(lane);
     if (!tasks.isEmpty()) {
-      callOne(); // what has come between the two found nobody idle, perhaps
+      callOne(); // a task submitted since the last poll may have found no idle lane
     }
   }
 }

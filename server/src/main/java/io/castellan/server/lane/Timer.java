@@ -1,6 +1,6 @@
 package io.castellan.server.lane;
 
-/** A task that a lane will run at a time. Owned by the lane that it was made on. */
+/** A task scheduled on a lane. Owned by that lane. */
 public final class Timer implements Comparable<Timer> {
   final long deadlineNanos;
   final long sequence;
@@ -13,7 +13,9 @@ public final class Timer implements Comparable<Timer> {
     this.task = task;
   }
 
-  /** Never run the task. May be called more than once, and after it ran. On the lane only. */
+  /**
+   * Cancels the task. May be called repeatedly, and after the task has run. Call only on the lane.
+   */
   public void cancel() {
     cancelled = true;
   }

@@ -28,7 +28,7 @@ final class EscapedThrowable implements IThrowableProxy {
     changed = differs;
   }
 
-  /** Whether any message differs from the original's. */
+  /** Returns whether any message differs from the original. */
   boolean isChanged() {
     return changed;
   }

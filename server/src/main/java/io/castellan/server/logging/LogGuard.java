@@ -23,10 +23,10 @@ import org.slf4j.helpers.MessageFormatter;
  * is denied, and an escaped copy is passed to the appenders. Thread-safe.
  */
 final class LogGuard extends TurboFilter implements LoggerContextListener {
-  /** The longest argument or exception message of a rate-limited logger. */
+  /** The maximum length of an argument or exception message in a rate-limited logger. */
   static final int MAX_CLIENT_CHARS = 1024;
 
-  /** The same for other loggers, whose arguments may be long lists of partitions. */
+  /** The maximum length in other loggers, whose arguments may be long lists of partitions. */
   static final int MAX_CHARS = 16 * 1024;
 
   private static final String SERVER = "io.castellan.server.";
@@ -35,7 +35,10 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
   private static final List<String> GUARDED =
       List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
 
-  /** Logs once per failed partition of a client's request, unlike the rest of its package. */
+  /**
+   * This logger writes once per failed partition of a client's request, so it is rate-limited
+   * unlike the rest of its package.
+   */
   private static final String ZNODE_OFFSETS = SERVER + "kafka.controller.ZnodeOffsets";
 
   /**
@@ -45,7 +48,7 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
   private static final List<String> UNLIMITED =
       List.of(
           "org.apache.zookeeper.audit.",
-          SERVER + "BrokerBesideMember",
+          SERVER + "BrokerSupervisor",
           SERVER + "Castellan",
           SERVER + "Node",
           SERVER + "config.",
@@ -70,7 +73,7 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
   }
 
   /**
-   * Guards a context from now on, also after its configuration is reloaded.
+   * Installs the filter in a context, where it survives configuration reloads.
    *
    * @param limiter null for no rate limit
    */
@@ -129,7 +132,10 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
     return false;
   }
 
-  /** The event with its text escaped and bounded; null if the original is safe as it is. */
+  /**
+   * Returns a copy of the event with escaped and bounded text, or null if the original is already
+   * safe.
+   */
   private static @Nullable LoggingEvent escaped(
       Logger logger,
       Level level,
@@ -171,7 +177,7 @@ final class LogGuard extends TurboFilter implements LoggerContextListener {
     return true;
   }
 
-  /** A reset removes all filters. */
+  /** Reinstalls the filter, because a reset removes all filters. */
   @Override
   public void onReset(LoggerContext context) {
     start();

@@ -9,18 +9,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** How much each logger writes, for those who want more of one until the next start. Any thread. */
+/** Reads and changes logger levels at runtime. Changes last until the next restart. Thread-safe. */
 public final class LogLevels {
-  /** The logger that all others inherit from. */
+  /** The name of the root logger. */
   public static final String ROOT = "root";
 
-  /** The levels that there are; {@code FATAL} is {@code ERROR} by its older name. */
+  /** The valid levels. {@code FATAL} is an alias for {@code ERROR}. */
   public static final List<String> LEVELS =
       List.of("DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN");
 
   private LogLevels() {}
 
-  /** The level of every logger there is by now, inherited or its own. */
+  /** Returns the effective level of every existing logger. */
   public static Map<String, String> all() {
     Map<String, String> levels = new TreeMap<>();
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
@@ -36,10 +36,10 @@ public final class LogLevels {
   }
 
   /**
-   * Set a logger's level.
+   * Sets a logger's level.
    *
-   * @param name of a logger that there is
-   * @param level one of {@link #LEVELS}; null to inherit it again
+   * @param name the name of an existing logger
+   * @param level one of {@link #LEVELS}, or null to inherit the level again
    */
   public static void set(String name, @Nullable String level) {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {

@@ -9,11 +9,11 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 
 /**
- * The form of a line: {@code 2026-01-31 23:59:59,123 INFO [thread] Logger - message}, with a stack
- * trace below it.
+ * Formats a log line as {@code 2026-01-31 23:59:59,123 INFO [thread] Logger - message}, followed by
+ * any stack trace.
  *
- * <p>Written out by hand: logback's pattern layout needs its parser and a DateTimeFormatter, which
- * a start pays for.
+ * <p>It is hand-written because logback's pattern parser and DateTimeFormatter would slow down
+ * startup.
  */
 final class LogLine extends LayoutBase<ILoggingEvent> {
   private static final int TYPICAL_LENGTH = 160;

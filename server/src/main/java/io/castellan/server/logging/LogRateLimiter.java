@@ -27,8 +27,10 @@ final class LogRateLimiter {
   private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
 
   /**
-   * @param burst how many lines of one statement pass at once
-   * @param later runs a task after the delay over which suppressed lines are counted
+   * Creates a limiter.
+   *
+   * @param burst the number of lines that one statement may log before it is limited
+   * @param later runs a task after the period over which suppressed lines are counted
    */
   LogRateLimiter(int burst, LongSupplier nanoTime, Executor later) {
     this.burst = burst;
@@ -36,7 +38,7 @@ final class LogRateLimiter {
     this.later = later;
   }
 
-  /** Whether a line may be written; if not, it is counted. */
+  /** Returns whether a line may be logged, and counts it as suppressed otherwise. */
   boolean tryAcquire(Logger logger, Level level, String format) {
     Bucket bucket = buckets.get(logger.getName() + ' ' + format);
     if (bucket == null) {

@@ -19,14 +19,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets logback up: INFO and above, to a file or to the console, or to both.
+ * Configures logback to log INFO and above to a file, the console or both.
  *
- * <p>System properties: {@code castellan.log.file}, the file to write, rolled at 100 MiB with ten
- * older ones kept (console when unset, or not to be written); {@code castellan.log.console=true},
- * to write there beside the file; {@code castellan.log.level}, the level of all loggers; {@code
- * logback.configurationFile}, to use that instead; {@code castellan.log.burst}, how many lines of
- * one log statement are written before it is rate-limited (0 for no limit). Escaping and the rate
- * limit apply with any configuration.
+ * <p>It reads these system properties. {@code castellan.log.file} is the log file, which rolls at
+ * 100 MiB with ten backups; the console is used if it is unset or not writable. {@code
+ * castellan.log.console=true} logs to the console as well. {@code castellan.log.level} is the root
+ * level. {@code logback.configurationFile} replaces this configuration. {@code castellan.log.burst}
+ * is the number of lines that one log statement may write before it is rate-limited (0 for no
+ * limit). Escaping and rate limiting apply with any configuration.
  */
 public final class Logging extends ContextAwareBase implements Configurator {
   private static final long ROLL_BYTES = 100L << 20;
@@ -34,7 +34,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
   private static final int DEFAULT_BURST = 100;
   private static final int SUPPRESSED_REPORT_SECONDS = 5;
 
-  /** Made by the service loader. */
+  /** Called by the service loader. */
   public Logging() {}
 
   @Override
@@ -50,7 +50,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     if (path != null) {
       OutputStreamAppender<ILoggingEvent> file = started(context, "file", rolled(context, path));
       root.addAppender(file);
-      toFile = file.isStarted(); // not if the file cannot be written
+      toFile = file.isStarted(); // false if the file is not writable
     }
     if (!toFile || Boolean.getBoolean("castellan.log.console")) {
       root.addAppender(started(context, "console", new ConsoleAppender<>()));

@@ -1,10 +1,9 @@
 /**
- * Where log lines go: to the console, or to rolled files when a script has started a daemon.
+ * Logging setup: output goes to the console, or to rolling files when a script starts a daemon.
  *
- * <p>Logback is set up by code, found as a service, because reading its XML costs some fifty
- * milliseconds of every start. An operator who wants another set-up gives {@code
- * -Dlogback.configurationFile}, and this one steps aside, except for the escaping and the rate
- * limit of {@code LogGuard}.
+ * <p>Logback is configured in code, through the service loader, because parsing its XML slows every
+ * startup. An operator can replace this configuration with {@code -Dlogback.configurationFile}. The
+ * escaping and rate limiting of {@code LogSafetyFilter} still apply.
  */
 @NullMarked
 package io.castellan.server.logging;

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Starts both sides in an empty directory and ends at once, so that a JVM with {@code
- * -XX:ArchiveClassesAtExit} archives the classes that every start loads. The scripts run it once
- * for each build. Argument: the directory.
+ * Starts ZooKeeper and a broker in an empty directory and stops them again, so that a JVM with
+ * {@code -XX:ArchiveClassesAtExit} archives the classes that startup loads. The scripts run it once
+ * per build. The only argument is the directory.
  */
 public final class ClassArchive {
   private ClassArchive() {}
 
-  /** Starts, ends, and leaves the rest to the JVM. */
+  /** Starts and stops a node. The JVM writes the archive on exit. */
   public static void main(String[] arguments) throws Exception {
     Path dir = Path.of(arguments[0]);
     int port = freePort();

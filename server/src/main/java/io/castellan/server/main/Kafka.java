@@ -5,13 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What {@code kafka-server-start.sh} starts: a broker alone. Arguments, as a process table shows
- * them for stock: {@code kafka.Kafka server.properties [--override key=value]…}.
+ * The main class of {@code kafka-server-start.sh}, which runs only a broker. The arguments look
+ * like Apache Kafka's in the process table: {@code kafka.Kafka server.properties [--override
+ * key=value]…}.
  */
 public final class Kafka {
   private Kafka() {}
 
-  /** Drops the name, which stands there for the process table, and runs. */
+  /** Runs the broker, ignoring the first argument, which is only there for the process table. */
   public static void main(String[] arguments) {
     List<String> words = new ArrayList<>(List.of("run"));
     if (arguments.length > 1) {

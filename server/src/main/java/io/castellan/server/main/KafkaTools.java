@@ -8,15 +8,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What {@code castellan lag} starts. The first argument says which tool; the exit code is the
- * tool's.
+ * The main class of {@code castellan lag}. The first argument selects the tool, and the process
+ * exits with the tool's exit code.
  */
 public final class KafkaTools {
   private static final int EXIT_USAGE = 2;
 
   private KafkaTools() {}
 
-  /** Runs a tool and ends. */
+  /** Runs a tool and exits. */
   public static void main(String[] arguments) throws InterruptedException {
     String tool = arguments.length == 0 ? "none" : arguments[0];
     List<String> words =
@@ -27,7 +27,7 @@ public final class KafkaTools {
     if (tool.equals("lag")) {
       exitCode = LagTool.run(words, out, err);
     } else {
-      err.println("tool: " + tool + " (expected: lag)");
+      err.println("Unknown tool: " + tool + ". The only tool is lag");
     }
     out.flush();
     err.flush();

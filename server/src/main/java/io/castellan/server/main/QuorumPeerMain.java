@@ -5,13 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What {@code zkServer.sh} starts: a ZooKeeper server alone. Arguments, as a process table shows
- * them for stock: {@code org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg}.
+ * The main class of {@code zkServer.sh}, which runs only a ZooKeeper server. The arguments look
+ * like Apache ZooKeeper's in the process table: {@code
+ * org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg}.
  */
 public final class QuorumPeerMain {
   private QuorumPeerMain() {}
 
-  /** Drops the name, which stands there for the process table, and runs. */
+  /** Runs the server, ignoring the first argument, which is only there for the process table. */
   public static void main(String[] arguments) {
     List<String> words = new ArrayList<>(List.of("run"));
     if (arguments.length > 1) {

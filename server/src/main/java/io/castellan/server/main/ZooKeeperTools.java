@@ -16,8 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What the scripts for ZooKeeper's logs and snapshots start, and {@code zkServer.sh status} where
- * it needs TLS. The first argument says which tool; the exit code is the tool's.
+ * The main class of the scripts for ZooKeeper's transaction logs and snapshots, and of {@code
+ * zkServer.sh status} over TLS. The first argument selects the tool, and the process exits with the
+ * tool's exit code.
  */
 public final class ZooKeeperTools {
   private static final int EXIT_USAGE = 2;
@@ -25,7 +26,7 @@ public final class ZooKeeperTools {
 
   private ZooKeeperTools() {}
 
-  /** Runs a tool and ends. */
+  /** Runs a tool and exits. */
   public static void main(String[] arguments) {
     String tool = arguments.length == 0 ? "none" : arguments[0];
     List<String> words =
@@ -45,9 +46,9 @@ public final class ZooKeeperTools {
           case "setting" -> SettingTool.run(words, out, err);
           default -> {
             err.println(
-                "tool: "
+                "Unknown tool: "
                     + tool
-                    + " (expected: txnlog, snapshot, summary, compare, purge, word or setting)");
+                    + ". Use txnlog, snapshot, summary, compare, purge, word or setting");
             yield EXIT_USAGE;
           }
         };
@@ -56,7 +57,7 @@ public final class ZooKeeperTools {
     System.exit(exitCode);
   }
 
-  /** What data says is UTF-8, whatever the terminal's locale. */
+  /** Output is always UTF-8, regardless of the terminal's locale. */
   private static PrintStream stream(FileDescriptor descriptor, int bufferBytes) {
     return new PrintStream(
         new java.io.BufferedOutputStream(new FileOutputStream(descriptor), bufferBytes),

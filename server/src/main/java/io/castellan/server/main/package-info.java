@@ -1,12 +1,12 @@
 /**
- * The main classes that the drop-in scripts start, named as stock's so that {@code jps} shows what
- * operators look for.
+ * The main classes that the drop-in scripts start. They have the same simple names as Apache's, so
+ * that {@code jps} shows what operators expect.
  *
- * <p>Stock's own stop script finds a broker by {@code ps ax | grep ' kafka\.Kafka '}, and many init
- * scripts find ZooKeeper by {@code org.apache.zookeeper.server.quorum.QuorumPeerMain}. The first
- * argument of these classes is that full name: it is there for whoever reads the process table, and
- * nothing reads it here. Classes of those very names were rejected: two jars with the same class on
- * one class path is a trap, and the packages are not ours.
+ * <p>Apache Kafka's stop script finds a broker with {@code ps ax | grep ' kafka\.Kafka '}, and many
+ * init scripts find ZooKeeper by {@code org.apache.zookeeper.server.quorum.QuorumPeerMain}. That
+ * full name is therefore passed as the first argument, which appears in the process table and is
+ * otherwise ignored. Classes with exactly those names were rejected, because they could clash with
+ * Apache's jars on the class path and the packages belong to Apache.
  */
 @NullMarked
 package io.castellan.server.main;

@@ -1,9 +1,9 @@
 package io.castellan.server.metrics;
 
 /**
- * How values are put into buckets: each below 32 has its own, and every power of two above has
- * sixteen. So a percentile is exact for the few milliseconds that most things take, and never off
- * by more than a sixteenth.
+ * Maps values to histogram buckets. Each value below 32 has its own bucket, and each higher power
+ * of two has sixteen. Percentiles are therefore exact for typical latencies in milliseconds, and
+ * never off by more than 1/16.
  */
 final class Buckets {
   static final int EXACT = 32;
@@ -13,7 +13,7 @@ final class Buckets {
   private static final int MAX_BITS = 40;
   private static final long MAX_VALUE = (1L << MAX_BITS) - 1;
 
-  /** How many buckets there are; what is beyond the last counts as the last. */
+  /** The number of buckets. Larger values fall into the last one. */
   static final int COUNT = EXACT + (MAX_BITS - EXACT_BITS) * SUB;
 
   private Buckets() {}
@@ -28,7 +28,7 @@ final class Buckets {
     return EXACT + (exponent - EXACT_BITS) * SUB + sub;
   }
 
-  /** The largest value of a bucket. */
+  /** Returns the largest value in a bucket. */
   static long lastOf(int index) {
     if (index < EXACT) {
       return index;

@@ -3,8 +3,8 @@ package io.castellan.server.metrics;
 import java.util.function.LongSupplier;
 
 /**
- * The told side of a number that only grows, whoever counts: its name, and where it stood at the
- * last reset. The counting side is never touched from here.
+ * The reporting side of a counter: its name and its value at the last reset. It never writes to the
+ * underlying count.
  */
 final class Count implements Metric {
   private final String name;
@@ -16,7 +16,7 @@ final class Count implements Metric {
     this.count = count;
   }
 
-  /** How many there were since the last reset. */
+  /** Returns the count since the last reset. */
   long value() {
     return count.getAsLong() - countAtReset;
   }

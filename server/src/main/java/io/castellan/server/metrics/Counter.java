@@ -2,7 +2,7 @@ package io.castellan.server.metrics;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A number that only grows, written by the one thread that owns it, and read by any. */
+/** A monotonic counter that is written by one owning thread and read by any thread. */
 public final class Counter {
   private final AtomicLong count = new AtomicLong();
   private final Count told;
@@ -11,22 +11,22 @@ public final class Counter {
     told = new Count(name, count::getOpaque);
   }
 
-  /** One more. By the owner. */
+  /** Adds one. Only the owning thread may call this. */
   public void increment() {
     add(1);
   }
 
-  /** So many more. By the owner. */
+  /** Adds to the count. Only the owning thread may call this. */
   public void add(long more) {
     count.setOpaque(count.getPlain() + more);
   }
 
-  /** How many there were since the last reset. */
+  /** Returns the count since the last reset. */
   public long value() {
     return told.value();
   }
 
-  /** Count from nothing again. For any thread. */
+  /** Resets the reported count to zero. May be called on any thread. */
   public void reset() {
     told.reset();
   }

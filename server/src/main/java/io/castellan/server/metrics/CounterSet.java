@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A counter for each key, made when the key is first seen. Keys come from clients, so there is a
- * limit to them; what is beyond it is not told. Written by the one thread that owns it.
+ * A counter per key, created on first use and written by one owning thread. Keys come from clients,
+ * so their number is limited and further keys are not counted.
  */
 public final class CounterSet implements Metric {
   private final String name;
@@ -18,7 +18,7 @@ public final class CounterSet implements Metric {
     this.maxKeys = maxKeys;
   }
 
-  /** One more of this key. By the owner. */
+  /** Adds one to a key's counter. Only the owning thread may call this. */
   public void increment(String key) {
     Counter counter = byKey.get(key);
     if (counter == null && byKey.size() < maxKeys) {

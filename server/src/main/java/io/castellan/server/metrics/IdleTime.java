@@ -5,8 +5,8 @@ import java.lang.management.ThreadMXBean;
 import java.util.List;
 
 /**
- * For how long some threads have had nothing to do: the time that has passed, without that for
- * which processors have worked for them. Immutable; for any thread.
+ * Measures the idle time of a set of threads as elapsed time minus CPU time. Immutable and
+ * thread-safe.
  */
 public final class IdleTime {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -16,16 +16,16 @@ public final class IdleTime {
   private final long workedBefore;
 
   /**
-   * From now on.
+   * Starts measuring.
    *
-   * @param threadIds of threads that live as long as somebody asks
+   * @param threadIds the threads, which must stay alive while this object is in use
    */
   public IdleTime(List<Long> threadIds) {
     this.threadIds = List.copyOf(threadIds);
     this.workedBefore = workedNanos();
   }
 
-  /** How many nanoseconds one of them was idle, on the average; grows by at most 1 a nanosecond. */
+  /** Returns the average idle time per thread, which grows no faster than elapsed time. */
   public long nanos() {
     long passed = System.nanoTime() - begunNanos;
     return Math.max(0, passed - (workedNanos() - workedBefore) / Math.max(1, threadIds.size()));
@@ -34,7 +34,7 @@ public final class IdleTime {
   private long workedNanos() {
     long worked = 0;
     for (long id : threadIds) {
-      worked += Math.max(0, THREADS.getThreadCpuTime(id)); // -1 of one that has ended
+      worked += Math.max(0, THREADS.getThreadCpuTime(id)); // -1 for a terminated thread
     }
     return worked;
   }

@@ -20,8 +20,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Prometheus is told of the JVM and its process, under the names that its Java client has
- * given them and that dashboards read. Stateless.
+ * Exports JVM and process metrics to Prometheus, under the names that the Prometheus Java client
+ * uses and dashboards expect. Stateless.
  */
 public final class JvmMetrics {
   private static final double MILLIS = 1e3;
@@ -30,7 +30,7 @@ public final class JvmMetrics {
 
   private JvmMetrics() {}
 
-  /** Adds them. Takes some milliseconds. */
+  /** Adds all JVM and process metrics, which takes a few milliseconds. */
   public static void addTo(PrometheusText text) {
     addMemory(text);
     addBufferPools(text);
@@ -43,7 +43,7 @@ public final class JvmMetrics {
         PrometheusText.label("version", System.getProperty("java.runtime.version", "unknown"))
             + PrometheusText.label("vendor", runtime.getVmVendor())
             + PrometheusText.label("runtime", System.getProperty("java.runtime.name", "unknown"));
-    text.gauge("jvm_info", "Which JVM this is.", samples -> samples.accept(version, 1));
+    text.gauge("jvm_info", "JVM version information.", samples -> samples.accept(version, 1));
   }
 
   private static void addMemory(PrometheusText text) {
@@ -51,21 +51,21 @@ public final class JvmMetrics {
     var memory = ManagementFactory.getMemoryMXBean();
     areas.put(PrometheusText.label("area", "heap"), memory.getHeapMemoryUsage());
     areas.put(PrometheusText.label("area", "nonheap"), memory.getNonHeapMemoryUsage());
-    addUsage(text, "jvm_memory_bytes", "an area of memory", areas);
+    addUsage(text, "jvm_memory_bytes", "a JVM memory area", areas);
     Map<String, MemoryUsage> pools = new LinkedHashMap<>();
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       pools.put(PrometheusText.label("pool", pool.getName()), pool.getUsage());
     }
-    addUsage(text, "jvm_memory_pool_bytes", "a pool of memory", pools);
+    addUsage(text, "jvm_memory_pool_bytes", "a JVM memory pool", pools);
   }
 
   private static void addUsage(
       PrometheusText text, String name, String of, Map<String, MemoryUsage> usages) {
-    addEach(text, name + "_used", "Bytes in use of " + of, usages, MemoryUsage::getUsed);
+    addEach(text, name + "_used", "Used bytes of " + of, usages, MemoryUsage::getUsed);
     addEach(
-        text, name + "_committed", "Bytes reserved of " + of, usages, MemoryUsage::getCommitted);
-    addEach(text, name + "_max", "Most bytes of " + of, usages, MemoryUsage::getMax);
-    addEach(text, name + "_init", "First bytes of " + of, usages, MemoryUsage::getInit);
+        text, name + "_committed", "Committed bytes of " + of, usages, MemoryUsage::getCommitted);
+    addEach(text, name + "_max", "Maximum bytes of " + of, usages, MemoryUsage::getMax);
+    addEach(text, name + "_init", "Initial bytes of " + of, usages, MemoryUsage::getInit);
   }
 
   private static <T> void addEach(
@@ -87,9 +87,24 @@ public final class JvmMetrics {
       pools.put(PrometheusText.label("pool", pool.getName()), pool);
     }
     String name = "jvm_buffer_pool_";
-    addEach(text, name + "used_bytes", "Bytes in use", pools, BufferPoolMXBean::getMemoryUsed);
-    addEach(text, name + "capacity_bytes", "Bytes", pools, BufferPoolMXBean::getTotalCapacity);
-    addEach(text, name + "used_buffers", "Buffers in use", pools, BufferPoolMXBean::getCount);
+    addEach(
+        text,
+        name + "used_bytes",
+        "Used bytes of a JVM buffer pool",
+        pools,
+        BufferPoolMXBean::getMemoryUsed);
+    addEach(
+        text,
+        name + "capacity_bytes",
+        "Capacity in bytes of a JVM buffer pool",
+        pools,
+        BufferPoolMXBean::getTotalCapacity);
+    addEach(
+        text,
+        name + "used_buffers",
+        "Number of buffers in a JVM buffer pool",
+        pools,
+        BufferPoolMXBean::getCount);
   }
 
   private static void addCollectors(PrometheusText text) {
@@ -99,56 +114,65 @@ public final class JvmMetrics {
           PrometheusText.label("gc", gc.getName()),
           new double[] {gc.getCollectionCount(), gc.getCollectionTime() / MILLIS});
     }
-    text.countAndSum("jvm_gc_collection_seconds", "Seconds of collecting garbage.", byCollector);
+    text.countAndSum(
+        "jvm_gc_collection_seconds", "Time spent in garbage collection, in seconds.", byCollector);
   }
 
   private static void addClasses(PrometheusText text) {
     var classes = ManagementFactory.getClassLoadingMXBean();
-    gauge(text, "jvm_classes_loaded", "Classes there are.", classes.getLoadedClassCount());
+    gauge(
+        text,
+        "jvm_classes_loaded",
+        "Number of classes currently loaded.",
+        classes.getLoadedClassCount());
     counter(
         text,
         "jvm_classes_loaded_total",
-        "Classes loaded.",
+        "Total number of classes loaded since startup.",
         (double) classes.getTotalLoadedClassCount());
     counter(
         text,
         "jvm_classes_unloaded_total",
-        "Classes gone.",
+        "Total number of classes unloaded since startup.",
         (double) classes.getUnloadedClassCount());
   }
 
   private static void addThreads(PrometheusText text) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    gauge(text, "jvm_threads_current", "Threads there are.", threads.getThreadCount());
-    gauge(text, "jvm_threads_daemon", "Daemon threads.", threads.getDaemonThreadCount());
-    gauge(text, "jvm_threads_peak", "Most threads there were.", threads.getPeakThreadCount());
+    gauge(text, "jvm_threads_current", "Current number of threads.", threads.getThreadCount());
+    gauge(
+        text,
+        "jvm_threads_daemon",
+        "Current number of daemon threads.",
+        threads.getDaemonThreadCount());
+    gauge(text, "jvm_threads_peak", "Peak number of threads.", threads.getPeakThreadCount());
     counter(
         text,
         "jvm_threads_started_total",
-        "Threads started.",
+        "Total number of threads started.",
         (double) threads.getTotalStartedThreadCount());
     gauge(
         text,
         "jvm_threads_deadlocked",
-        "Threads that wait for each other.",
+        "Number of deadlocked threads.",
         length(threads.findDeadlockedThreads()));
     gauge(
         text,
         "jvm_threads_deadlocked_monitor",
-        "Threads that wait for each other's monitors.",
+        "Number of threads deadlocked on object monitors.",
         length(threads.findMonitorDeadlockedThreads()));
     Map<Thread.State, Integer> byState = new EnumMap<>(Thread.State.class);
     for (Thread.State state : Thread.State.values()) {
       byState.put(state, 0);
     }
     for (ThreadInfo thread : threads.getThreadInfo(threads.getAllThreadIds(), 0)) {
-      if (thread != null) { // ended meanwhile
+      if (thread != null) { // null if the thread has terminated
         byState.merge(thread.getThreadState(), 1, Integer::sum);
       }
     }
     text.gauge(
         "jvm_threads_state",
-        "Threads by state.",
+        "Current number of threads by state.",
         samples ->
             byState.forEach(
                 (state, count) ->
@@ -164,30 +188,39 @@ public final class JvmMetrics {
       counter(
           text,
           "process_cpu_seconds_total",
-          "Processor seconds used.",
+          "Total CPU time used, in seconds.",
           unix.getProcessCpuTime() / NANOS);
-      gauge(text, "process_open_fds", "Open files.", (double) unix.getOpenFileDescriptorCount());
-      gauge(text, "process_max_fds", "Most open files.", (double) unix.getMaxFileDescriptorCount());
+      gauge(
+          text,
+          "process_open_fds",
+          "Number of open file descriptors.",
+          (double) unix.getOpenFileDescriptorCount());
+      gauge(
+          text,
+          "process_max_fds",
+          "Maximum number of open file descriptors.",
+          (double) unix.getMaxFileDescriptorCount());
     }
     gauge(
         text,
         "process_start_time_seconds",
-        "When the process started, seconds since 1970.",
+        "Start time of the process, in seconds since the Unix epoch.",
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS);
     try {
       for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
         if (line.startsWith("VmSize:")) {
-          gauge(text, "process_virtual_memory_bytes", "Bytes of addresses.", bytes(line));
+          gauge(text, "process_virtual_memory_bytes", "Virtual memory size in bytes.", bytes(line));
         } else if (line.startsWith("VmRSS:")) {
-          gauge(text, "process_resident_memory_bytes", "Bytes of memory.", bytes(line));
+          gauge(
+              text, "process_resident_memory_bytes", "Resident memory size in bytes.", bytes(line));
         }
       }
     } catch (IOException notLinux) {
-      return; // the two are told where /proc is
+      return; // these two metrics need /proc
     }
   }
 
-  /** Of a line such as {@code VmRSS: 1234 kB}. */
+  /** Parses a line such as {@code VmRSS: 1234 kB}. */
   private static double bytes(String line) {
     List<String> words = List.of(line.trim().split("\\s+"));
     return Double.parseDouble(words.get(1)) * BYTES_PER_KIB;

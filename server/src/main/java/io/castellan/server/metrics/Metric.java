@@ -1,13 +1,15 @@
 package io.castellan.server.metrics;
 
-/** Something with a name that can be read at any time, by any thread. */
+/** A named metric that any thread can read at any time. */
 sealed interface Metric permits Count, CounterSet, Summary, SummarySet {
-  /** The name, in the words of the protocol that tells it. */
+  /** Returns the name under which the metric is exported. */
   String name();
 
-  /** What it says by now. */
+  /** Returns the current value. */
   MetricReading.Value reading();
 
-  /** Count from nothing again. For any thread; what is counted meanwhile counts or does not. */
+  /**
+   * Resets the metric. May be called on any thread; concurrent updates may or may not be counted.
+   */
   void reset();
 }

@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Every number of a registry at one moment, gauges first, each kind by name. Written out by any
- * thread, which then evaluates the gauges that take time.
+ * A snapshot of all metrics in a registry, with gauges first and each kind sorted by name. Any
+ * thread may write it out, and that thread evaluates the slow gauges.
  */
 public record MetricReading(List<Value> values) {
-  /** One metric's numbers. */
+  /** The value of one metric. */
   public sealed interface Value
       permits GaugeValue,
           GaugeSetValue,
@@ -17,31 +17,31 @@ public record MetricReading(List<Value> values) {
           CounterSetValue,
           SummaryValue,
           SummarySetValue {
-    /** The metric's name. */
+    /** Returns the metric's name. */
     String name();
   }
 
   /**
-   * A gauge.
+   * The value of a gauge.
    *
-   * @param value gives the number
+   * @param value supplies the number
    */
   public record GaugeValue(String name, Supplier<Number> value) implements Value {}
 
-  /** A gauge for each key. */
+  /** The values of a gauge per key. */
   public record GaugeSetValue(String name, Map<String, Number> values) implements Value {}
 
-  /** A counter. */
+  /** The value of a counter. */
   public record CounterValue(String name, long value) implements Value {}
 
-  /** A counter for each key. */
+  /** The values of a counter per key. */
   public record CounterSetValue(String name, Map<String, Long> values) implements Value {}
 
-  /** A summary. */
+  /** The statistics of a summary. */
   public record SummaryValue(String name, Summary.Detail detail, SummaryReading reading)
       implements Value {}
 
-  /** A summary for each key. */
+  /** The statistics of a summary per key. */
   public record SummarySetValue(
       String name, Summary.Detail detail, Map<String, SummaryReading> readings) implements Value {}
 }

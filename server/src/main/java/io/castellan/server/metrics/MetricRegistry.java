@@ -8,11 +8,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The names of one server's metrics. Filled by the thread that starts the server, before anybody
- * reads; a name is taken once.
+ * The named metrics of one server. The starting thread registers them before any read, and each
+ * name must be unique.
  *
- * <p>{@link #read} evaluates gauges, so it runs on the thread that owns what they look at: for
- * ZooKeeper's that is the ensemble lane.
+ * <p>{@link #read} evaluates gauges, so it must run on the thread that owns their state. For
+ * ZooKeeper that is the ensemble lane.
  */
 public final class MetricRegistry {
   private final Map<String, Gauge> gauges = new TreeMap<>();
@@ -22,72 +22,72 @@ public final class MetricRegistry {
 
   private record Gauge(Supplier<Number> value, boolean late) {}
 
-  /** A number that comes and goes, looked at by the thread that reads. */
+  /** Registers a gauge that is evaluated by {@link #read}. */
   public void gauge(String name, Supplier<Number> value) {
     gauges.put(fresh(name), new Gauge(value, false));
   }
 
   /**
-   * A number that takes time to find out, and that any thread may look at: it is evaluated when the
-   * reading is written out, and so not by the owner of the others.
+   * Registers a slow, thread-safe gauge. It is evaluated when the snapshot is written out, so it
+   * does not delay the thread that owns the other gauges.
    */
   public void lateGauge(String name, Supplier<Number> value) {
     gauges.put(fresh(name), new Gauge(value, true));
   }
 
-  /** A number for each key, looked at by the thread that reads. */
+  /** Registers a gauge per key, evaluated by {@link #read}. */
   public void gaugeSet(String name, Supplier<Map<String, Number>> values) {
     gaugeSets.put(fresh(name), values);
   }
 
-  /** A counter that one thread owns. */
+  /** Registers a counter that one thread owns. */
   public Counter counter(String name) {
     Counter counter = new Counter(fresh(name));
     add(counter.told());
     return counter;
   }
 
-  /** A counter that one thread owns, reset with the others and told in some other way. */
+  /** Creates a single-writer counter that is reset with the others but reported elsewhere. */
   public Counter unlistedCounter() {
     Counter counter = new Counter("unlisted");
     unlisted.add(counter.told());
     return counter;
   }
 
-  /** A counter that any thread may write. */
+  /** Registers a counter that any thread may update. */
   public SharedCounter sharedCounter(String name) {
     SharedCounter counter = new SharedCounter(fresh(name));
     add(counter.told());
     return counter;
   }
 
-  /** A counter that somebody keeps already, looked at by the thread that reads. */
+  /** Registers a count that is maintained elsewhere and sampled by {@link #read}. */
   public void counter(String name, LongSupplier count) {
     add(new Count(fresh(name), count));
   }
 
-  /** A counter for each key, which one thread owns. */
+  /** Registers a counter per key, which one thread owns. */
   public CounterSet counterSet(String name, int maxKeys) {
     return added(new CounterSet(fresh(name), maxKeys));
   }
 
-  /** A summary that one thread owns. */
+  /** Registers a summary that one thread owns. */
   public Summary summary(String name, Summary.Detail detail) {
     return added(new Summary(fresh(name), detail));
   }
 
-  /** A summary for each key, which one thread owns. */
+  /** Registers a summary per key, which one thread owns. */
   public SummarySet summarySet(String name, Summary.Detail detail, int maxKeys) {
     return added(new SummarySet(fresh(name), detail, maxKeys));
   }
 
-  /** Count from nothing again, everything but the gauges. On the thread that may read. */
+  /** Resets all metrics except gauges. Call on the thread that may call {@link #read}. */
   public void reset() {
     metrics.values().forEach(Metric::reset);
     unlisted.forEach(Metric::reset);
   }
 
-  /** Every number by now. On the thread that owns what the gauges look at. */
+  /** Returns a snapshot of all metrics. Call on the thread that owns the gauges' state. */
   public MetricReading read() {
     List<MetricReading.Value> values = new ArrayList<>(gauges.size() + metrics.size());
     gauges.forEach(
@@ -111,7 +111,7 @@ public final class MetricRegistry {
 
   private String fresh(String name) {
     if (gauges.containsKey(name) || gaugeSets.containsKey(name) || metrics.containsKey(name)) {
-      throw new IllegalStateException("metric: " + name + " (expected: a name not taken yet)");
+      throw new IllegalStateException("Metric " + name + " is already registered");
     }
     return name;
   }

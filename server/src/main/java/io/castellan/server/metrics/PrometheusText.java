@@ -4,14 +4,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Writes metrics in Prometheus' text format 0.0.4, in the very dialect of the stock provider: the
- * name as the help, a comma behind the last label, every number with a decimal point, and the
- * median of basic summaries, the 50th, 90th and 99th percentile of advanced ones.
+ * Writes metrics in Prometheus text format 0.0.4, exactly as Apache ZooKeeper's provider does: the
+ * name as help text, a comma after the last label, a decimal point in every number, the median for
+ * basic summaries, and the 50th, 90th and 99th percentiles for advanced ones.
  *
- * <p>Quantiles are of all values since the start; stock's are of the last ten minutes.
+ * <p>Quantiles cover all values since startup, whereas Apache's cover the last ten minutes.
  */
 public final class PrometheusText {
-  /** What a scrape is answered with. */
+  /** The content type of a scrape response. */
   public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
   private static final double[] BASIC = {0.5};
@@ -50,10 +50,10 @@ public final class PrometheusText {
     return this;
   }
 
-  /** Takes one sample: its labels, as {@link #label} writes them, and its number. */
+  /** Receives the samples of one metric. */
   @FunctionalInterface
   public interface Samples {
-    /** One sample. */
+    /** Adds a sample, with its labels formatted by {@link #label}. */
     void accept(String labels, double value);
   }
 
@@ -79,7 +79,7 @@ public final class PrometheusText {
         });
   }
 
-  /** A label, escaped as the format wants it. */
+  /** Formats and escapes a label. */
   public static String label(String key, String value) {
     String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     return key + "=\"" + escaped + "\",";
@@ -121,7 +121,7 @@ public final class PrometheusText {
     return Double.toString(value);
   }
 
-  /** The text so far. */
+  /** Returns the text written so far. */
   @Override
   public String toString() {
     return text.toString();

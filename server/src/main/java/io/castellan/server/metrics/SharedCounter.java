@@ -2,7 +2,7 @@ package io.castellan.server.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** A number that only grows, written and read by any thread. */
+/** A monotonic counter that any thread may update and read. */
 public final class SharedCounter {
   private final LongAdder count = new LongAdder();
   private final Count told;
@@ -11,17 +11,17 @@ public final class SharedCounter {
     told = new Count(name, count::sum);
   }
 
-  /** One more. */
+  /** Adds one. */
   public void increment() {
     count.increment();
   }
 
-  /** So many more. */
+  /** Adds to the count. */
   public void add(long more) {
     count.add(more);
   }
 
-  /** How many there were since the last reset. */
+  /** Returns the count since the last reset. */
   public long value() {
     return told.value();
   }

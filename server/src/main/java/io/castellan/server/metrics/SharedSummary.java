@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary that any thread may add to, for what event loops and lanes measure together. It costs a
- * few atomic additions where {@link Summary} costs plain stores, and no memory until the first.
+ * A summary that any thread may update. An update costs a few atomic operations where {@link
+ * Summary} uses plain stores. The buckets are allocated on first use.
  */
 public final class SharedSummary {
   private final LongAdder sum = new LongAdder();
@@ -16,7 +16,7 @@ public final class SharedSummary {
   private final LongAccumulator max = new LongAccumulator(Math::max, 0);
   private final AtomicReference<@Nullable AtomicLongArray> buckets = new AtomicReference<>();
 
-  /** One more of this size. */
+  /** Records a value. */
   public void add(long value) {
     long counted = Math.max(0, value);
     AtomicLongArray seen = buckets.get();
@@ -31,7 +31,7 @@ public final class SharedSummary {
     max.accumulate(counted);
   }
 
-  /** All that was seen. */
+  /** Returns the statistics of all recorded values. */
   public SummaryReading read() {
     AtomicLongArray now = buckets.get();
     if (now == null) {

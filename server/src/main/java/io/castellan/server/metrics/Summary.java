@@ -3,18 +3,18 @@ package io.castellan.server.metrics;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * How large something was: how often, the smallest, the largest, the mean, and percentiles. Written
- * by the one thread that owns it, and read by any.
+ * A histogram with count, minimum, maximum, mean and percentiles. Written by one owning thread and
+ * read by any thread.
  *
- * <p>All numbers stand in one array: the four below, then a bucket for each size. A reader may see
- * one of them a moment before the others.
+ * <p>One array holds the count, sum, minimum and maximum, followed by the buckets. A reader may see
+ * one of them updated slightly before the others.
  */
 public final class Summary implements Metric {
-  /** What of it is told in the texts that tell either. */
+  /** Which statistics are exported. */
   public enum Detail {
-    /** Count, sum, mean, smallest and largest; the median where quantiles are told. */
+    /** Count, sum, mean, minimum and maximum, plus the median in formats that have quantiles. */
     BASIC,
-    /** The same, and percentiles. */
+    /** The basic statistics plus percentiles. */
     ADVANCED
   }
 
@@ -35,22 +35,22 @@ public final class Summary implements Metric {
     this.detail = detail;
   }
 
-  /** One more of this size. By the owner. */
+  /** Records a value. Only the owning thread may call this. */
   public void add(long value) {
     add(value, 1);
   }
 
-  /** One more that took so long, counted in whole milliseconds. By the owner. */
+  /** Records a duration in whole milliseconds. Only the owning thread may call this. */
   public void addMillis(long nanos) {
     addMillis(nanos, 1);
   }
 
-  /** So many more that took so long each. By the owner. */
+  /** Records a duration several times. Only the owning thread may call this. */
   public void addMillis(long nanos, long times) {
     add(Math.max(0, nanos) / NANOS_PER_MILLI, times);
   }
 
-  /** So many more of this size. By the owner. */
+  /** Records a value several times. Only the owning thread may call this. */
   public void add(long value, long times) {
     if (resetting) {
       cells = new AtomicLongArray(FIRST_BUCKET + Buckets.EXACT);
@@ -73,7 +73,9 @@ public final class Summary implements Metric {
     now.setOpaque(COUNT, count + times);
   }
 
-  /** Most summaries only ever see small values, and stay small. */
+  /**
+   * Expands to the full set of buckets. Most summaries see only small values and never need this.
+   */
   private AtomicLongArray grown(AtomicLongArray small) {
     AtomicLongArray large = new AtomicLongArray(FIRST_BUCKET + Buckets.COUNT);
     for (int i = 0; i < small.length(); i++) {
@@ -83,7 +85,7 @@ public final class Summary implements Metric {
     return large;
   }
 
-  /** What was seen since the last reset. */
+  /** Returns the statistics since the last reset. */
   public SummaryReading read() {
     AtomicLongArray now = cells;
     if (resetting || now.getOpaque(COUNT) == 0) {

@@ -4,21 +4,21 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 
 /**
- * What a summary had seen when it was read. Immutable.
+ * An immutable snapshot of a summary.
  *
- * @param count how many values
- * @param sum of all of them
- * @param min the smallest; 0 when there is none
- * @param max the largest; 0 when there is none
- * @param buckets how many there were of each size; not to be changed
+ * @param count the number of values
+ * @param sum the sum of all values
+ * @param min the minimum; 0 if there are no values
+ * @param max the maximum; 0 if there are no values
+ * @param buckets the count per bucket; must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // made for one reader, which never compares it
+@SuppressWarnings("ArrayRecordComponent") // created for one reader and never compared
 public record SummaryReading(long count, long sum, long min, long max, long[] buckets) {
   static final SummaryReading NONE = new SummaryReading(0, 0, 0, 0, new long[0]);
 
   private static final int MEAN_DIGITS = 4;
 
-  /** The mean, to four digits; 0 when there is none. */
+  /** Returns the mean rounded to four decimal places, or 0 if there are no values. */
   public double mean() {
     if (count == 0) {
       return 0;
@@ -29,9 +29,9 @@ public record SummaryReading(long count, long sum, long min, long max, long[] bu
   }
 
   /**
-   * The smallest value that this share of all values does not exceed; 0 when there is none.
+   * Returns the value at a quantile, or 0 if there are no values.
    *
-   * @param share such as 0.99
+   * @param share the quantile, such as 0.99
    */
   public long percentile(double share) {
     long all = 0;

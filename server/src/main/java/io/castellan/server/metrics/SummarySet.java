@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary for each key, made when the key is first seen. Keys come from clients, so there is a
- * limit to them; what is beyond it is not told.
+ * A summary per key, created on first use. Keys come from clients, so their number is limited and
+ * further keys are not recorded.
  */
 public final class SummarySet implements Metric {
   private final String name;
@@ -21,7 +21,10 @@ public final class SummarySet implements Metric {
     this.maxKeys = maxKeys;
   }
 
-  /** The summary of a key, or null when there are too many. By the owner of the set. */
+  /**
+   * Returns a key's summary, or null if the key limit is reached. Only the owning thread may call
+   * this.
+   */
   public @Nullable Summary of(String key) {
     Summary known = byKey.get(key);
     if (known != null || byKey.size() >= maxKeys) {
@@ -32,7 +35,7 @@ public final class SummarySet implements Metric {
     return added;
   }
 
-  /** What each key's has seen, in the order of the keys. */
+  /** Returns the statistics of each key, sorted by key. */
   public Map<String, SummaryReading> read() {
     Map<String, SummaryReading> readings = new TreeMap<>();
     byKey.forEach((key, summary) -> readings.put(key, summary.read()));

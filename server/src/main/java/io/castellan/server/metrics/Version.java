@@ -1,13 +1,13 @@
 package io.castellan.server.metrics;
 
 /**
- * Which Castellan runs. While a cluster moves from one build to the next, the log, the monitors and
- * the process table of each machine have to tell.
+ * The version of the running Castellan build. During a rolling upgrade it must be visible in each
+ * node's log, metrics and process table.
  */
 public final class Version {
   /**
-   * Such as {@code 0.1.0-5f467781}, with the commit, as the scripts say; without them what the jar
-   * says, or nothing when there is no jar.
+   * The version with its commit, such as {@code 0.1.0-5f467781}, as passed by the scripts.
+   * Otherwise the jar's version, or empty if there is no jar.
    */
   public static final String TEXT = text();
 

@@ -1,20 +1,20 @@
 /**
- * Counters, summaries and gauges: what the server counts, and the forms in which it tells.
+ * Counters, summaries and gauges, and the formats in which they are exported.
  *
- * <p>Counting must not be seen in a profile. So a metric belongs to one thread, as everything else
- * does: {@link io.castellan.server.metrics.Counter} and {@link io.castellan.server.metrics.Summary}
- * are written by their owner alone, with plain loads and opaque stores, which on the usual machines
- * are ordinary moves; whoever reads sees a number that is a moment old. Only what several event
- * loops count together is a {@link io.castellan.server.metrics.SharedCounter}. A metric is a field
- * of the object that counts; the registry knows its name and is asked only when somebody reads.
+ * <p>Recording a metric must be too cheap to show in a profile, so a metric belongs to one thread.
+ * {@link io.castellan.server.metrics.Counter} and {@link io.castellan.server.metrics.Summary} are
+ * written only by their owner, with plain loads and opaque stores, and readers may see slightly
+ * stale values. {@link io.castellan.server.metrics.SharedCounter} is for counts that several event
+ * loops update. A metric is a field of the object that updates it; the registry maps names to
+ * metrics and is used only for reading.
  *
- * <p>What looks wrong and is right: {@code reset} does not touch the owner's numbers of a counter,
- * for another thread's store would race with the owner's; it remembers where the counting stood.
+ * <p>{@code reset} deliberately does not write to a counter, because that would race with the
+ * owner. It records the current value as a baseline instead.
  *
- * <p>Rejected: a sampled reservoir for percentiles, as stock has (a random number for every
- * request, and a percentile that depends on luck; here every value is counted, in buckets that are
- * exact up to 31 and within a sixteenth above), and registries that are looked up by name on the
- * way of a request.
+ * <p>Apache's sampled reservoirs for percentiles were rejected, because they need a random number
+ * per request and give results that depend on chance. Castellan counts every value, in buckets that
+ * are exact up to 31 and within 1/16 above that. Looking metrics up by name on the request path was
+ * also rejected.
  */
 @NullMarked
 package io.castellan.server.metrics;

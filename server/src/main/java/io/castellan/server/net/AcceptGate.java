@@ -3,17 +3,18 @@ package io.castellan.server.net;
 import io.netty.channel.Channel;
 
 /**
- * Decides when the next connection may be accepted. Called on the listening channel's event loop.
+ * Decides when a listener may accept its next connection. Called on the listening channel's event
+ * loop.
  */
 @FunctionalInterface
 public interface AcceptGate {
-  /** No connection is accepted until {@link Listener#accept} is called. */
+  /** Pauses accepting until {@link Listener#accept} is called. */
   long UNTIL_OPENED = Long.MAX_VALUE;
 
-  /** Accepts whatever comes. */
+  /** Never pauses accepting. */
   AcceptGate OPEN = connection -> 0;
 
-  /** Accepts whatever comes, even when clients have used up their file descriptors. */
+  /** Never pauses accepting, even when clients have used up their share of file descriptors. */
   AcceptGate QUORUM =
       new AcceptGate() {
         @Override
@@ -28,14 +29,14 @@ public interface AcceptGate {
       };
 
   /**
-   * A connection has been accepted; it has no pipeline yet.
+   * Called for an accepted connection before its pipeline is set up.
    *
-   * @return for how many milliseconds none is to be accepted now; those that come meanwhile wait in
-   *     the system's queue
+   * @return how many milliseconds to pause accepting; new connections wait in the listen backlog
+   *     meanwhile
    */
   long onAccepted(Channel connection);
 
-  /** The rank of the listener's connections when file descriptors run short. */
+  /** Returns the priority of the listener's connections when file descriptors run short. */
   default DescriptorBudget.Priority priority() {
     return DescriptorBudget.Priority.CLIENT;
   }

@@ -12,18 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the memory that all client connections together hold for peers that do not read their
- * responses or finish their requests. Thread-safe.
+ * Bounds the total memory that client connections hold for peers that do not read their responses
+ * or finish their requests. Thread-safe.
  *
- * <p>Backpressure bounds each connection, but not their sum. Over the budget, the connection that
- * has gone longest without progress is closed. Connections whose responses fit into the socket's
- * buffer never get here. A backlog shrinks without notice, so the recorded sizes are upper bounds,
- * and a connection is measured again before it is closed.
+ * <p>Backpressure bounds each connection, but not their sum. When the budget is exceeded, the
+ * connection that has gone longest without progress is closed. Connections whose responses fit into
+ * the socket buffer are never tracked. A backlog shrinks without notification, so the recorded
+ * sizes are upper bounds, and a connection is measured again before it is closed.
  */
 final class BufferBudget {
   static final String PROPERTY = "castellan.connections.max.buffered.bytes";
 
-  /** Shared by every listener, like the direct memory that it protects. */
+  /** Shared by all listeners, like the direct memory that it protects. */
   static final BufferBudget PROCESS =
       new BufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
 
@@ -34,12 +34,12 @@ final class BufferBudget {
 
   private final long maxBytes;
 
-  /** In the order of their last progress. Guarded by this, like {@link #totalBytes}. */
+  /** Ordered by the time of last progress. Guarded by this, like {@link #totalBytes}. */
   private final Set<Account> accounts = new LinkedHashSet<>();
 
   private long totalBytes;
 
-  /** Connections that were closed, but whose decoders have not released their buffers yet. */
+  /** The number of closed connections whose decoders have not yet released their buffers. */
   private final AtomicInteger releasing = new AtomicInteger();
 
   BufferBudget(long maxBytes) {
@@ -66,7 +66,10 @@ final class BufferBudget {
     }
   }
 
-  /** The last connection is spared, since one response may be larger than the budget. */
+  /**
+   * Removes and returns the longest-stalled account if the budget is exceeded. The last one is
+   * never evicted, since a single response may be larger than the budget.
+   */
   private synchronized @Nullable Account takeOldestIfOver() {
     if (totalBytes <= maxBytes || accounts.size() < 2) {
       return null;
@@ -83,7 +86,7 @@ final class BufferBudget {
     }
   }
 
-  /** One connection's share. Owned by its event loop. */
+  /** One connection's share of the budget. Owned by its event loop. */
   final class Account {
     private final Channel channel;
     private final LongSupplier backlogBytes;
@@ -97,7 +100,10 @@ final class BufferBudget {
       this.backlogBytes = backlogBytes;
     }
 
-    /** The backlog may have changed, or the connection has closed. */
+    /**
+     * Measures the backlog again and enforces the budget. Called when the backlog may have changed
+     * or the connection has closed.
+     */
     void update() {
       long bytes = measure();
       if (bytes != measuredBytes) {
@@ -108,8 +114,8 @@ final class BufferBudget {
     }
 
     /**
-     * Whether this connection should not grow before the event loop has run its tasks. One poll
-     * reads all ready sockets, and only then do closed connections release their input.
+     * Returns whether this connection should stop reading until the event loop has run its tasks.
+     * One poll reads all ready sockets, and closed connections release their input only afterwards.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -120,7 +126,7 @@ final class BufferBudget {
       return bytes < MIN_BYTES || !channel.isOpen() ? 0 : bytes;
     }
 
-    /** Any thread. */
+    /** Closes the connection unless its backlog has shrunk. May be called on any thread. */
     private void evict() {
       if (channel.eventLoop().inEventLoop()) {
         closeUnlessShrunk();

@@ -4,12 +4,11 @@ import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 
 /**
- * What stands between the network and the handlers of a connection: nothing, or TLS and whatever
- * else proves who is at the other end. Called while a pipeline is being built, before any other
- * handler is in it. For any thread.
+ * Installs the security handlers of a connection, such as TLS and peer authentication. Called while
+ * the pipeline is being built, before any other handler is added. Thread-safe.
  */
 public interface ChannelSecurity {
-  /** Plain connections. */
+  /** Plaintext connections without authentication. */
   ChannelSecurity NONE =
       new ChannelSecurity() {
         @Override
@@ -19,13 +18,13 @@ public interface ChannelSecurity {
         public void onDialing(Channel channel, InetSocketAddress address) {}
       };
 
-  /** A connection came to one of our ports. */
+  /** Secures an incoming connection. */
   void onAccepted(Channel channel);
 
   /**
-   * A connection is being made.
+   * Secures an outgoing connection.
    *
-   * @param address as it was configured, with the name that the other side must prove to have
+   * @param address the address as configured, whose host name the peer's identity must match
    */
   void onDialing(Channel channel, InetSocketAddress address);
 }

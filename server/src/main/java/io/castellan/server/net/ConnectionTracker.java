@@ -6,8 +6,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.group.ChannelGroup;
 
 /**
- * Adds each accepted connection to its listener's group and secures it, before its own pipeline is
- * built.
+ * Adds each accepted connection to its listener's channel group and installs its security handlers,
+ * before the rest of the pipeline is built.
  */
 @ChannelHandler.Sharable
 final class ConnectionTracker extends ChannelInboundHandlerAdapter {

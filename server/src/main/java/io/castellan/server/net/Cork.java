@@ -8,14 +8,14 @@ import io.netty.channel.FileRegion;
 import io.netty.channel.epoll.EpollSocketChannel;
 
 /**
- * Has an answer that is partly in files leave in full packets. Owned by its connection's event
- * loop.
+ * Corks the socket so that a response containing file regions is sent in full packets. Owned by the
+ * connection's event loop.
  *
- * <p>Buffers and regions of files take a system call each, and with {@code TCP_NODELAY} each call
- * ends in a packet of its own, for which the peer wakes: two for every partition of a fetch,
- * however little it has. So the socket is corked ({@code TCP_CORK}, tcp(7)) for the time of such a
- * flush, and never beyond. What is left then follows uncorked: what the socket could not take, and
- * what comes after the sixteen calls that Netty makes for one connection before it turns to others.
+ * <p>Each buffer and file region takes one system call, and with {@code TCP_NODELAY} each call
+ * sends its own packet and wakes the peer: two per partition of a fetch, however small. The socket
+ * is therefore corked ({@code TCP_CORK}, tcp(7)) for the duration of such a flush only. Data that
+ * the socket could not take, or that exceeds Netty's sixteen writes per connection and turn, is
+ * sent uncorked afterwards.
  */
 public final class Cork extends ChannelOutboundHandlerAdapter {
   private final EpollSocketChannel channel;
@@ -25,7 +25,7 @@ public final class Cork extends ChannelOutboundHandlerAdapter {
     this.channel = channel;
   }
 
-  /** Puts one next to the socket, if its transport can cork. */
+  /** Adds the handler next to the socket if the transport supports corking. */
   public static void fit(Channel channel) {
     if (channel instanceof EpollSocketChannel socket) {
       channel.pipeline().addFirst(new Cork(socket));
@@ -52,7 +52,7 @@ public final class Cork extends ChannelOutboundHandlerAdapter {
   }
 
   private void cork(boolean corked) {
-    if (channel.isOpen()) { // a flush that fails closes it
+    if (channel.isOpen()) { // a failed flush closes the channel
       channel.config().setTcpCork(corked);
     }
   }

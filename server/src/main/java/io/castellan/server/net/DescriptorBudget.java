@@ -5,25 +5,24 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits the accepted connections of all listeners together, so that they cannot take the file
- * descriptors that the disk and the cluster need. Thread-safe.
+ * Limits the total number of accepted connections, so that they cannot use up the file descriptors
+ * that storage and cluster traffic need. Thread-safe.
  *
- * <p>Connections get what is left of the process's limit after a reserve for outgoing connections
- * and all files but log segments, the segment files that are open, and room for more of those. The
- * last three small steps are each open to one more {@link Priority}. If the logs outgrow their room
- * while connections hold the rest, they close their least recently used files; see {@link
- * #isExhausted}.
+ * <p>Connections get the process's limit minus a reserve for outgoing connections and non-segment
+ * files, the open segment files, and headroom for more segments. The last three small steps of that
+ * share are each restricted to a higher {@link Priority}. If the logs outgrow their headroom while
+ * connections hold the rest, they close their least recently used files; see {@link #isExhausted}.
  */
 public final class DescriptorBudget {
-  /** Who may still connect when descriptors run short, lowest first. */
+  /** Which connections are still accepted when descriptors run short, lowest priority first. */
   public enum Priority {
     CLIENT,
 
-    /** A listener that brokers use for each other, where the broker has several. */
+    /** The inter-broker listener, if the broker has several listeners. */
     INTER_BROKER,
 
     /**
-     * One of the first few connections of any listener: a leak on one port does not shut health
+     * The first few connections of any listener, so that a leak on one port does not lock health
      * checks and brokers' ZooKeeper sessions out of the others.
      */
     QUIET_LISTENER,
@@ -32,13 +31,16 @@ public final class DescriptorBudget {
     QUORUM
   }
 
-  /** Up to how many connections a listener counts as quiet. */
+  /** A listener with fewer connections than this counts as quiet. */
   static final int QUIET_CONNECTIONS = 8;
 
-  /** Jars, listening sockets, snapshots, transaction logs, checkpoints, outgoing connections. */
+  /**
+   * The reserve for jars, listening sockets, snapshots, transaction logs, checkpoints and outgoing
+   * connections.
+   */
   private static final int MIN_RESERVE = 96;
 
-  /** Event loops grow with the cores, and each has up to three descriptors. */
+  /** The number of event loops grows with the cores, and each uses up to three descriptors. */
   private static final int RESERVE_PER_CORE = 4;
 
   private static final int MAX_EXTRA_RESERVE = 4096;
@@ -46,7 +48,7 @@ public final class DescriptorBudget {
   private static final int MIN_STEP = 16;
   private static final int MAX_STEP = 256;
 
-  /** Under an absurdly low limit the server is still reachable. */
+  /** Keeps the server reachable even under a very low limit. */
   private static final int MIN_CLIENTS = 16;
 
   private final long processLimit;
@@ -73,17 +75,17 @@ public final class DescriptorBudget {
     this.cores = cores;
   }
 
-  /** The budget that all servers of this process share. */
+  /** Returns the budget that all servers in this process share. */
   public static DescriptorBudget ofProcess() {
     return OfProcess.BUDGET;
   }
 
-  /** Log segments have opened so many files, or closed them if it is negative. */
+  /** Records that log segments opened this many files, or closed them if the number is negative. */
   public void addLogFiles(int descriptors) {
     logFiles.addAndGet(descriptors);
   }
 
-  /** Whether log files and connections together have begun to use the reserve. */
+  /** Returns whether log files and connections together have started to use the reserve. */
   public boolean isExhausted() {
     return (long) connections.get() + logFiles.get() > processLimit - reserve();
   }

@@ -3,8 +3,8 @@ package io.castellan.server.net;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Tells a {@link RequestGate} where it may interrupt a connection's input. It validates nothing:
- * that is the job of the decoder behind the gate.
+ * Finds the request boundaries at which a {@link RequestGate} may pause a connection's input. It
+ * validates nothing, which is left to the decoder behind the gate.
  */
 @FunctionalInterface
 public interface Framing {
@@ -14,20 +14,20 @@ public interface Framing {
    */
   int nextChunkBytes(ByteBuf input);
 
-  /** Whether the next chunk of this input completes a request that is large enough to be slow. */
+  /** Returns whether the next chunk completes a request that is large enough to be slow. */
   default boolean completesLargeRequest(ByteBuf input) {
     return false;
   }
 
-  /** How many bytes of a request that is not complete yet have been dispatched; 0 if unknown. */
+  /** Returns the bytes dispatched so far of an incomplete request, or 0 if unknown. */
   default long incompleteBytes() {
     return 0;
   }
 
   /**
-   * Framing for one connection whose requests each follow a four-byte big-endian length.
+   * Returns a framing for one connection whose requests have a four-byte big-endian length prefix.
    *
-   * @param requestsPerChunk the most requests that one chunk completes
+   * @param requestsPerChunk the maximum number of requests that one chunk completes
    */
   static Framing lengthPrefixed(int requestsPerChunk) {
     return new LengthPrefixFraming(requestsPerChunk);

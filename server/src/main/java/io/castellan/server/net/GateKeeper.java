@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admits a listener's connections: closes those beyond the {@link DescriptorBudget}, and stops
- * accepting when its {@link AcceptGate} says so or accept fails. Netty checks after every
- * connection whether the listening channel still reads. Owned by that channel's event loop.
+ * Admits a listener's connections. It closes those that exceed the {@link DescriptorBudget}, and
+ * pauses accepting when its {@link AcceptGate} says so or accept fails. Netty checks the listening
+ * channel's auto-read flag after every connection. Owned by that channel's event loop.
  */
 final class GateKeeper extends ChannelInboundHandlerAdapter {
   static final long RETRY_MS = 200;
@@ -48,7 +48,8 @@ final class GateKeeper extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Before the gate is asked, so that another thread that opens it again is not undone here.
+    // Pause before calling the gate, so that a concurrent resume by another thread is not
+    // overwritten.
     ctx.channel().config().setAutoRead(false);
     long waitMs = gate.onAccepted(connection);
     if (waitMs <= 0) {
@@ -84,7 +85,7 @@ final class GateKeeper extends ChannelInboundHandlerAdapter {
     connection.unsafe().closeForcibly(); // it has no event loop yet
   }
 
-  /** The connection stays in the kernel's queue, so accepting again at once would spin. */
+  /** The connection stays in the listen backlog, so retrying immediately would spin. */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     if (ctx.channel().config().isAutoRead()) {

@@ -12,10 +12,10 @@ import io.netty.channel.epoll.EpollIoOps;
 /**
  * Netty's epoll handler, with a workaround for half-closed sockets.
  *
- * <p>A socket that has seen the peer's FIN waits for no event. Netty 4.2.18 then removes it from
- * the epoll set but still treats it as added, so the next wait for writability fails with ENOENT
- * and the rest of the response is lost. Here such a socket stays in the set, edge-triggered so that
- * a hang-up does not wake the loop over and over.
+ * <p>A socket that has received the peer's FIN is interested in no events. Netty 4.2.18 then
+ * removes it from the epoll set but still treats it as added, so the next wait for writability
+ * fails with ENOENT and the rest of the response is lost. This handler keeps such a socket in the
+ * set, edge-triggered so that a hang-up does not wake the loop repeatedly.
  */
 final class HalfCloseEpollHandler implements IoHandler {
   private final IoHandler epoll;

@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Keeps an event loop from handling several slow requests back to back. Owned by that event loop.
  *
- * <p>A turn cannot interrupt a request, and one with very many entries takes a good fraction of a
- * second. After such a request, the large requests of all connections wait briefly, so that small
- * ones wait for one slow request and not for one from every connection.
+ * <p>A request cannot be interrupted, and one with very many entries can take a large fraction of a
+ * second. After such a request, the large requests of all connections are delayed briefly, so that
+ * small requests wait for one slow request instead of one per connection.
  */
 final class LargeRequestPacer {
   /** Well above the time that a large Produce request takes. */
@@ -28,7 +28,7 @@ final class LargeRequestPacer {
     this.resumeNanos = loop.ticker().nanoTime();
   }
 
-  /** The pacer of the calling event loop. */
+  /** Returns the pacer of the calling event loop. */
   static LargeRequestPacer of(EventExecutor loop) {
     LargeRequestPacer pacer = CURRENT.get();
     if (pacer == null || !pacer.loop.equals(loop)) {
@@ -38,12 +38,12 @@ final class LargeRequestPacer {
     return pacer;
   }
 
-  /** How long a large request has to wait; 0 if it may be handled now. */
+  /** Returns how long a large request must wait, or 0 if it may be handled now. */
   long waitNanos() {
     return Math.max(0, resumeNanos - loop.ticker().nanoTime());
   }
 
-  /** A large request that began at the given time has been handled. */
+  /** Records that a large request which started at the given time has been handled. */
   void onHandled(long startNanos) {
     long nowNanos = loop.ticker().nanoTime();
     if (nowNanos - startNanos >= SLOW_NANOS) {

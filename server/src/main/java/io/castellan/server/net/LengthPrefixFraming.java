@@ -9,12 +9,14 @@ final class LengthPrefixFraming implements Framing {
 
   private final int requestsPerChunk;
 
-  /** How many bytes of the current length prefix have passed, and their value so far. */
+  /**
+   * The number of bytes of the current length prefix seen so far; their value is in {@code prefix}.
+   */
   private int prefixBytes;
 
   private int prefix;
 
-  /** What is left of the current frame's body; 0 within a prefix. */
+  /** The remaining bytes of the current frame's body; 0 while reading a prefix. */
   private long bodyBytesLeft;
 
   private long bodyBytesSeen;

@@ -17,12 +17,12 @@ import java.net.InetSocketAddress;
 import java.nio.channels.UnresolvedAddressException;
 import java.util.concurrent.TimeUnit;
 
-/** One listening port and the connections that came through it. */
+/** A listening port and the connections that it has accepted. */
 public final class Listener implements AutoCloseable {
-  /** Socket settings; a backlog or a size of -1 leaves the system's. */
+  /** Socket options. A backlog or buffer size of -1 keeps the OS default. */
   public record Settings(
       int backlog, int sendBufferBytes, int receiveBufferBytes, boolean keepAlive) {
-    /** What a listener has unless its configuration says otherwise. */
+    /** The OS defaults, with TCP keepalive enabled. */
     public static final Settings DEFAULT = new Settings(-1, -1, -1, true);
   }
 
@@ -30,15 +30,15 @@ public final class Listener implements AutoCloseable {
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
 
   /**
-   * How much is read at once, by what came last. Not less than a request of the usual sizes: after
-   * some short ones a longer one would take two reads, and have to be put together.
+   * Adapts the read buffer to recent reads. The minimum fits a typical request, which would
+   * otherwise need two reads and a copy after a run of short ones.
    */
   private static final RecvByteBufAllocator RECEIVE_BUFFERS =
       new AdaptiveRecvByteBufAllocator(2048, 2048, 64 * 1024).maxMessagesPerRead(16);
 
   /**
-   * How many connections are accepted per turn of the event loop. By default Netty's epoll takes
-   * one, so on a busy loop a new client would wait a whole turn for each connection before it.
+   * Accepts many connections per event loop iteration. Netty's epoll default is one, so on a busy
+   * loop a new client would wait a full iteration for each connection ahead of it.
    */
   private static final RecvByteBufAllocator ACCEPTS =
       new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(64);
@@ -52,12 +52,12 @@ public final class Listener implements AutoCloseable {
   }
 
   /**
-   * Listen.
+   * Binds a port and starts accepting connections.
    *
-   * @param transport whose loops serve the port and its connections
-   * @param address where; port 0 takes a free one
+   * @param transport supplies the event loops for the port and its connections
+   * @param address the address to bind; port 0 picks a free port
    * @param initializer builds each connection's pipeline
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException naming the address, if the port cannot be bound
    */
   public static Listener bind(
       Transport transport, InetSocketAddress address, Settings settings, ChannelHandler initializer)
@@ -68,10 +68,10 @@ public final class Listener implements AutoCloseable {
   }
 
   /**
-   * Take the port, as {@link #bind} does, and let connections wait until {@link #accept}: for a
-   * server that must say early that it cannot have its port, and answer late.
+   * Binds a port but leaves connections in the backlog until {@link #accept} is called, so that a
+   * server can report a bind failure early and start serving later.
    *
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException naming the address, if the port cannot be bound
    */
   public static Listener bindWaiting(
       Transport transport, InetSocketAddress address, Settings settings, ChannelHandler initializer)
@@ -80,9 +80,10 @@ public final class Listener implements AutoCloseable {
   }
 
   /**
-   * The same, with a gate that says when there is room for the next connection.
+   * Binds a port without accepting yet, with a gate that controls when further connections are
+   * accepted.
    *
-   * @throws IOException when the port cannot be had; its message names the address
+   * @throws IOException naming the address, if the port cannot be bound
    */
   public static Listener bindWaiting(
       Transport transport,
@@ -118,32 +119,38 @@ public final class Listener implements AutoCloseable {
     var bound = bootstrap.bind(address).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw new IOException(
-          "listen: " + text(address) + " (" + reason(bound.cause()) + ")", bound.cause());
+          "Cannot listen on "
+              + text(address)
+              + " ("
+              + reason(bound.cause())
+              + "). Check that the address belongs to this host and that no other process uses the"
+              + " port",
+          bound.cause());
     }
     return new Listener(bound.channel(), connections);
   }
 
-  /** Take the connections that wait, and all that come. */
+  /** Starts or resumes accepting connections. */
   public void accept() {
     channel.config().setAutoRead(true);
   }
 
-  /** The address that was bound, with the port that was chosen. */
+  /** Returns the bound address, including the actual port. */
   public InetSocketAddress address() {
     return (InetSocketAddress) channel.localAddress();
   }
 
-  /** The open connections. */
+  /** Returns the open connections. */
   public ChannelGroup connections() {
     return connections;
   }
 
-  /** Stop listening, and leave the connections that there are. */
+  /** Stops listening and keeps the existing connections open. */
   public void stopListening() {
     channel.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
   }
 
-  /** Stop listening and close every connection, waiting at most a second. */
+  /** Stops listening and closes all connections, waiting at most a second for each step. */
   @Override
   public void close() {
     stopListening();

@@ -18,8 +18,8 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An address that only this process can connect to, over Netty's local transport. It has an event
- * loop of its own, since those of sockets cannot carry local channels.
+ * A listener on Netty's local transport, which only this process can connect to. It has its own
+ * event loop, because socket event loops cannot serve local channels.
  */
 public final class LocalListener implements AutoCloseable {
   private final EventLoopGroup loops;
@@ -33,9 +33,9 @@ public final class LocalListener implements AutoCloseable {
   }
 
   /**
-   * Listen at a fresh address.
+   * Listens on a new local address.
    *
-   * @param name goes into the address and the thread's name
+   * @param name the prefix of the thread's name
    * @param initializer builds each connection's pipeline
    */
   public static LocalListener bind(String name, ChannelHandler initializer) throws IOException {
@@ -53,22 +53,23 @@ public final class LocalListener implements AutoCloseable {
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
       loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-      throw new IOException("listen: local transport, " + bound.cause(), bound.cause());
+      throw new IOException(
+          "Cannot listen on the in-process transport: " + bound.cause(), bound.cause());
     }
     return new LocalListener(loops, bound.channel(), connections);
   }
 
-  /** The address that was bound. */
+  /** Returns the bound address. */
   public LocalAddress address() {
     return (LocalAddress) channel.localAddress();
   }
 
-  /** The loop of the connections, which the clients of this process may use as well. */
+  /** Returns the connections' event loop, which in-process clients may also use. */
   public EventLoopGroup eventLoops() {
     return loops;
   }
 
-  /** Stop listening, close every connection, and end the loop. */
+  /** Stops listening, closes all connections and shuts down the event loop. */
   @Override
   public void close() {
     channel.close().awaitUninterruptibly(1, TimeUnit.SECONDS);

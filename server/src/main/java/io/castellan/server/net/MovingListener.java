@@ -12,22 +12,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * A port between ZooKeeper servers. It binds several addresses and can move to others while open
- * connections stay. One thread at a time moves it, never an event loop, because that waits for DNS
- * and for the bind. Any thread may close it.
+ * A quorum or election port. It binds several addresses and can be rebound to others while open
+ * connections stay up. Only one thread at a time may rebind it, and never an event loop, because
+ * rebinding blocks on DNS and the bind. Any thread may close it.
  */
 public final class MovingListener implements AutoCloseable {
   private final Transport transport;
   private final ChannelHandler connections;
   private final Map<InetSocketAddress, Listener> listening = new ConcurrentHashMap<>();
 
-  /** They listen no more, and have connections perhaps. */
+  /** Listeners that have stopped listening but may still have connections. */
   private final Queue<Listener> left = new ConcurrentLinkedQueue<>();
 
   private volatile boolean closed;
 
   /**
-   * One that does not listen yet.
+   * Creates a listener that is not bound yet.
    *
    * @param connections builds each connection's pipeline
    */
@@ -37,17 +37,18 @@ public final class MovingListener implements AutoCloseable {
   }
 
   /**
-   * Listens at these places, and nowhere else.
+   * Binds exactly the given addresses and stops listening on all others.
    *
-   * @param places unresolved where a host is named: it is looked up when the port is opened
-   * @throws IOException when one of them cannot be had; the others are then, and the next call
-   *     tries again
+   * @param places the addresses; unresolved ones are resolved when they are bound
+   * @throws IOException if an address cannot be bound; the others are still bound, and the next
+   *     call retries it
    */
   public void listenAt(Set<InetSocketAddress> places) throws IOException {
     for (InetSocketAddress place : List.copyOf(listening.keySet())) {
       Listener listener = places.contains(place) ? null : listening.remove(place);
       if (listener != null) {
-        listener.stopListening(); // first, since both may be the same port of another interface
+        // unbind first, because the new address may use the same port
+        listener.stopListening();
         left.add(listener);
       }
     }
@@ -78,7 +79,7 @@ public final class MovingListener implements AutoCloseable {
     listening.put(place, listener);
     listener.accept();
     if (closed) {
-      close(); // it was too late
+      close(); // closed concurrently
     }
   }
 

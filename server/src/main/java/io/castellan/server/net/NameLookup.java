@@ -14,21 +14,21 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Looks the names of hosts up for those who connect to them, by the system's own means, which wait
- * for as long as a name server takes: so it is done on threads beside the event loops, where
- * everybody else would wait too. A name is looked up anew at each attempt. For any thread.
+ * Resolves host names for outgoing connections with the system resolver. Lookups block, so they run
+ * on a separate thread pool instead of the event loops. A name is resolved again on every
+ * connection attempt. Thread-safe.
  */
 public final class NameLookup extends AddressResolverGroup<InetSocketAddress> {
-  /** For all of the process. */
+  /** The resolver shared by the whole process. */
   public static final NameLookup ASIDE = new NameLookup(InetAddress::getAllByName);
 
   private final Names names;
   private final Executor threads = SlowTasks.names();
 
-  /** Who knows the names. */
+  /** A blocking host name lookup. */
   @FunctionalInterface
   interface Names {
-    /** At least one address; waits for as long as it takes. */
+    /** Returns at least one address, blocking as long as necessary. */
     InetAddress[] find(String host) throws UnknownHostException;
   }
 

@@ -7,17 +7,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jctools.queues.MpscUnboundedArrayQueue;
 
 /**
- * Runs tasks on an event loop in order, a few at a time and behind whatever else the loop has been
- * given meanwhile: for work that comes in thousands of tasks at once, such as an event for every
- * connection, and may take a little longer so that others need not wait for all of it.
+ * Runs tasks on an event loop in order, a few at a time and interleaved with the loop's other work.
+ * It is meant for bursts of thousands of tasks, such as a watch event for every connection, which
+ * should not delay everything else.
  *
- * <p>Tasks only gather until {@link #release}: a loop that were woken for the first would be done
- * with it before the second comes, and be woken as often as there are tasks. For any thread.
+ * <p>Tasks accumulate until {@link #release} is called. Otherwise the loop would finish each task
+ * before the next arrives and be woken once per task. Thread-safe.
  */
 public final class PacedExecutor implements Executor {
   /**
-   * How many run as one task of the loop. A loop looks at the clock, and after some milliseconds at
-   * its sockets, once in 64 tasks: a batch of 32 that each write to a socket made that 40 ms.
+   * The number of tasks run per event loop task. The loop checks its time budget only every 64
+   * tasks, so larger batches of socket writes would keep it from polling for too long.
    */
   static final int BATCH = 2;
 
@@ -27,18 +27,21 @@ public final class PacedExecutor implements Executor {
   private final MpscUnboundedArrayQueue<Runnable> tasks = new MpscUnboundedArrayQueue<>(CHUNK);
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
-  /** Paces what is run on {@code loop} through this executor. */
+  /** Creates an executor that runs its tasks on {@code loop}. */
   public PacedExecutor(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** Run a task after the next {@link #release}, or before, if the loop is at it. */
+  /**
+   * Queues a task. It runs after the next {@link #release}, or earlier if the queue is already
+   * being drained.
+   */
   @Override
   public void execute(Runnable task) {
     tasks.offer(task);
   }
 
-  /** Run what has gathered. Tasks for a loop that has ended are forgotten. */
+  /** Starts running the queued tasks. They are dropped if the loop has shut down. */
   public void release() {
     if (!tasks.isEmpty() && scheduled.compareAndSet(false, true)) {
       try {
@@ -58,6 +61,6 @@ public final class PacedExecutor implements Executor {
       task.run();
     }
     scheduled.set(false);
-    release(); // what is left, and what has come meanwhile and found this scheduled still
+    release(); // the remaining tasks, and any that were queued while this one was scheduled
   }
 }

@@ -1,24 +1,26 @@
 package io.castellan.server.net;
 
 /**
- * The one answer to one request. Exactly one of its methods is called, once, on any thread; a
- * second call is ignored and its message released, since the first answer may already be on the
- * wire.
+ * The one-shot handle for responding to a request. Exactly one of its methods is called, once, on
+ * any thread. A second call is ignored and its message is released, since the first response may
+ * already have been sent.
  */
 public interface Reply {
 
   /**
-   * Answer with a message that the connection's encoder knows; ownership of its buffers goes with
-   * it.
+   * Sends a message that the connection's encoder can encode, and takes ownership of its buffers.
    */
   void send(Object message);
 
-  /** There is no answer to this request (Kafka's acks=0): the next one may go. */
+  /**
+   * Completes the request without a response, as for Kafka's acks=0, so that later responses can be
+   * sent.
+   */
   void skip();
 
-  /** Answer, then close the connection once the answer is written. */
+  /** Sends a response and closes the connection once it is written. */
   void sendAndClose(Object message);
 
-  /** Close the connection after the answers before this one are written, without an answer. */
+  /** Closes the connection without a response, after the earlier responses are written. */
   void close();
 }

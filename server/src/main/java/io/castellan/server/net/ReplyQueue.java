@@ -13,31 +13,31 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the answers of one connection back into the order of its requests. Owned by the connection's
- * event loop; {@link Reply} and {@link #push} may be used from any thread.
+ * Orders the responses of one connection by request order. Owned by the connection's event loop;
+ * {@link Reply} and {@link #push} may be used from any thread.
  *
- * <p>An answer that is ready waits for those before it. Answers that come from other threads, or on
- * the event loop but not while it reads from this connection, are collected in a queue and carried
- * over in one hop per burst, however many there are, and the channel is flushed once at its end.
+ * <p>A completed response waits for the earlier ones. Responses that are completed on other
+ * threads, or on the event loop outside a read from this connection, are queued and handed over in
+ * a single event loop task per burst, followed by one flush.
  *
- * <p>It also pauses the connection's {@link RequestGate}: while too many requests or request bytes
- * are unanswered, while completed responses wait behind an earlier one, and while the peer does not
- * read. In the last case completed responses stay in the queue, so the channel never holds more
- * than its high water mark and one response. Only pushed messages can grow beyond that: when {@link
- * #MAX_HELD} messages or {@link #MAX_HELD_BYTES} wait they go to the channel regardless, and a
- * handler of the pipeline that counts bytes decides how much is too much.
+ * <p>The queue also pauses the connection's {@link RequestGate} while too many requests or request
+ * bytes are outstanding, while completed responses pile up behind an earlier one, and while the
+ * peer does not read. In the last case completed responses stay in the queue, so the channel never
+ * holds more than its high water mark plus one response. Only pushed messages can exceed that: once
+ * {@link #MAX_HELD} messages or {@link #MAX_HELD_BYTES} are waiting, they are written to the
+ * channel regardless, and a byte-counting handler in the pipeline enforces the limit.
  */
 public final class ReplyQueue {
-  /** How many answers and pushed messages wait for a peer that does not read. */
+  /** The maximum number of responses and pushed messages held for a peer that does not read. */
   static final int MAX_HELD = 1 << 16;
 
-  /** How much memory they may hold. */
+  /** The maximum memory that held messages may use. */
   static final long MAX_HELD_BYTES = 8 << 20;
 
-  /** So many bytes of completed responses in the queue pause the input. */
+  /** The size of queued, completed responses at which the input is paused. */
   static final long PAUSE_QUEUED_BYTES = 1 << 20;
 
-  /** Smaller messages are bounded by their number, which spares them an atomic update. */
+  /** Smaller messages are limited by count only, which saves an atomic update. */
   private static final int MIN_COUNTED_BYTES = 1024;
 
   private static final int CHUNK = 16;
@@ -65,13 +65,15 @@ public final class ReplyQueue {
   private boolean flushNeeded;
 
   /**
-   * @param gate the connection's
-   * @param maxOutstanding the total weight of unanswered requests that pauses the input, until half
-   *     of it is answered
-   * @param maxOutstandingBytes their total size that pauses the input
-   * @param memoryBytes how much memory a message holds while it waits; any thread
+   * Creates the queue for one connection.
+   *
+   * @param gate the connection's request gate
+   * @param maxOutstanding the total weight of outstanding requests at which the input is paused
+   *     until half of it has completed
+   * @param maxOutstandingBytes the total size of outstanding requests at which the input is paused
+   * @param memoryBytes returns the memory that a waiting message holds; called on any thread
    * @param discard releases a message that will not be sent
-   * @param pushes runs tasks on the connection's event loop that carry pushed messages over
+   * @param pushes runs the tasks that hand pushed messages to the connection's event loop
    */
   public ReplyQueue(
       RequestGate gate,
@@ -90,16 +92,18 @@ public final class ReplyQueue {
     gate.countQueuedResponses(queuedBytes::get);
   }
 
-  /** The slot of the request that was just read, of no size to speak of. On the event loop. */
+  /**
+   * Reserves the slot for a request of negligible size that was just read. Call on the event loop.
+   */
   public Reply next() {
     return next(0, 1);
   }
 
   /**
-   * The slot of the request that was just read. On the event loop.
+   * Reserves the slot for the request that was just read. Call on the event loop.
    *
-   * @param requestBytes what the request holds in memory until it is answered
-   * @param weight what it counts towards {@code maxOutstanding}
+   * @param requestBytes the memory that the request holds until its response is sent
+   * @param weight the request's weight towards {@code maxOutstanding}
    */
   public Reply next(int requestBytes, int weight) {
     Slot slot = new Slot(this, requestBytes, weight);
@@ -111,15 +115,18 @@ public final class ReplyQueue {
     return slot;
   }
 
-  /** No request will follow: close the connection after the last response. On the event loop. */
+  /**
+   * Closes the connection after the last response, because no more requests will arrive. Call on
+   * the event loop.
+   */
   public void onInputDrained() {
     inputDrained = true;
     takeArrivals();
   }
 
   /**
-   * To be called from the connection's {@code channelReadComplete}: what the burst answered goes
-   * out in one flush.
+   * Flushes the responses of a read burst at once. Call from the connection's {@code
+   * channelReadComplete}.
    */
   public void onReadComplete() {
     inReadBurst = false;
@@ -130,38 +137,41 @@ public final class ReplyQueue {
   }
 
   /**
-   * The same, but the flush comes after the tasks that wait for the event loop, and after what
-   * those answer on other connections.
+   * Like {@link #onReadComplete}, but flushes after the event loop's pending tasks and the
+   * responses that they send on other connections.
    */
   public void onReadCompleteAfterTasks() {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      loop.execute(() -> loop.execute(this::flush)); // their answers take a hop of their own
+      loop.execute(() -> loop.execute(this::flush)); // their responses need one more task
     }
   }
 
   /**
-   * How many requests wait for an answer that they may still get: none once the connection is about
-   * to close. On the event loop.
+   * Returns the number of requests awaiting a response, or 0 once the connection is closing. Call
+   * on the event loop.
    */
   public int outstanding() {
     return closing ? 0 : slots.size();
   }
 
   /**
-   * Send a message that answers no request (a watch event), after every answer that was completed
-   * before this call by the same thread. From any thread.
+   * Sends an unsolicited message, such as a watch event, after every response that the calling
+   * thread has already completed. May be called on any thread.
    *
-   * <p>It does not wait for unanswered requests: who pushes must have completed, before, the
-   * answers that must come first.
+   * <p>The message does not wait for outstanding requests, so the caller must first complete any
+   * responses that have to precede it.
    */
   public void push(Object message) {
     count(countedBytes(message));
     arrive(message, pushes);
   }
 
-  /** To be called from the connection's {@code channelWritabilityChanged}. */
+  /**
+   * Resumes reading and writing if possible. Call from the connection's {@code
+   * channelWritabilityChanged}.
+   */
   public void onWritabilityChanged() {
     adjustReading();
     if (channel.isWritable()) {
@@ -170,8 +180,7 @@ public final class ReplyQueue {
   }
 
   /**
-   * Keep reading stopped, or let it go on, for a reason outside (a lane that is full). On the event
-   * loop.
+   * Pauses or resumes reading for an external reason, such as a full lane. Call on the event loop.
    */
   public void pause(boolean pause) {
     paused = pause;
@@ -179,33 +188,31 @@ public final class ReplyQueue {
   }
 
   /**
-   * Let the connection ask for more only while it has all its answers, or as usual again. On the
-   * event loop.
+   * Turns throttling on or off. A throttled connection is read only while it has no outstanding
+   * requests. Call on the event loop.
    */
   public void holdBack(boolean holdBack) {
     heldBack = holdBack;
     adjustReading();
   }
 
-  /** Whether the connection is {@linkplain #holdBack held back}. On the event loop. */
+  /** Returns whether the connection is {@linkplain #holdBack throttled}. Call on the event loop. */
   public boolean isHeldBack() {
     return heldBack;
   }
 
-  /**
-   * Release what will never be sent. To be called from the connection's {@code channelInactive}.
-   */
+  /** Releases all unsent messages. Call from the connection's {@code channelInactive}. */
   public void onInactive() {
     closing = true;
     for (Slot slot : slots) {
       slot.discard();
     }
     slots.clear();
-    takeArrivals(); // those that waited for the peer to read are released
+    takeArrivals(); // releases messages that were waiting for the peer to read
   }
 
   private void adjustReading() {
-    // Resuming for every single response would hand the lanes ever smaller batches.
+    // Resuming after every single response would give the lanes ever smaller batches.
     full =
         outstandingWeight >= maxOutstanding
             || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
@@ -247,7 +254,8 @@ public final class ReplyQueue {
   }
 
   /**
-   * The server is going down and the event loop with it: nobody else touches the queue any more.
+   * Releases the queued messages after the event loop has shut down and can no longer access the
+   * queue.
    */
   private void releaseArrivals() {
     Object arrival;
@@ -298,8 +306,8 @@ public final class ReplyQueue {
   }
 
   /**
-   * A slot may be done already and not have arrived yet: then a message that was pushed before it
-   * may still be among the arrivals, and must go out first.
+   * Writes the ready responses in order. A completed slot must first be taken from the arrival
+   * queue, because a message that was pushed before it may still be there and must be sent first.
    */
   private void writeReady() {
     Slot head;
@@ -340,7 +348,7 @@ public final class ReplyQueue {
     gate.closeAfterWrites();
   }
 
-  /** One request's place in the order. */
+  /** One request's position in the response order. */
   private static final class Slot implements Reply {
     private static final AtomicIntegerFieldUpdater<Slot> STATE =
         AtomicIntegerFieldUpdater.newUpdater(Slot.class, "state");
@@ -404,12 +412,18 @@ public final class ReplyQueue {
       queue.arrive(this, queue.channel.eventLoop());
     }
 
-    /** It is this slot's turn among the arrivals; it has been completed, or discarded since. */
+    /**
+     * Marks the slot as ready when it is taken from the arrival queue, unless it was discarded
+     * meanwhile.
+     */
     void onArrived() {
       arrived = state == DONE;
     }
 
-    /** The connection is gone: whoever completes later releases its own message. */
+    /**
+     * Discards the slot after the connection has closed. A later completion releases its own
+     * message.
+     */
     void discard() {
       int before = STATE.getAndSet(this, DISCARDED);
       if (before == DONE) {

@@ -18,18 +18,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a client connection's input reaches its decoder, for every protocol. It stands
+ * Controls when a client connection's input reaches its decoder, for every protocol. It sits
  * between TLS and the decoder and owns the channel's auto-read flag. Owned by the event loop.
  *
- * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read brings thousands of small
- * requests, and after a FIN epoll reads the whole socket buffer regardless. So input is dispatched
- * in chunks (see {@link Framing}), and the rest is held, undecoded, while the gate is paused. The
- * socket is read only while nothing is held.
+ * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read can bring thousands of
+ * small requests, and after a FIN epoll reads the whole socket buffer regardless. Input is
+ * therefore dispatched in chunks (see {@link Framing}), and the rest is held undecoded while the
+ * gate is paused. The socket is read only while nothing is held.
  *
- * <p><b>Fairness.</b> A turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link #MAX_TURN_NANOS}.
- * The next one comes after the event loop has polled its other sockets. Every turn ends with {@code
- * channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer} spaces out slow
- * requests.
+ * <p><b>Fairness.</b> A connection's turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link
+ * #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other sockets. Every
+ * turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer}
+ * spaces out slow requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link InputEvent}.
  */
@@ -74,7 +74,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   private boolean lingering;
   private boolean flushedMuch;
 
-  /** A gate for one connection; see {@link #install}. */
+  /** Creates the gate for one connection; see {@link #install}. */
   public RequestGate(Channel channel, Framing framing) {
     this(channel, framing, BufferBudget.PROCESS);
   }
@@ -164,7 +164,7 @@ public final class RequestGate extends ChannelDuplexHandler {
     socket.closeFuture().addListener(closed -> timeout.cancel(false));
   }
 
-  /** The connection only waits for its last responses to be sent: do not wait forever. */
+  /** Starts a timer that closes the connection if it stalls while sending its last responses. */
   void closeIfStalled() {
     if (stallTimer == null && channel.isOpen()) {
       stallTimer = StallTimer.start(channel);
@@ -176,12 +176,12 @@ public final class RequestGate extends ChannelDuplexHandler {
     queuedResponseBytes = bytes;
   }
 
-  /** The size of the queued responses has changed. */
+  /** Updates the buffer budget after the size of the queued responses has changed. */
   void onBacklogChanged() {
     account.update();
   }
 
-  /** Closes at once, without the close_notify that TLS would wait to send. */
+  /** Closes the channel immediately, without waiting to send a TLS close_notify. */
   static void abort(Channel channel) {
     channel.unsafe().close(channel.voidPromise());
   }
@@ -222,7 +222,7 @@ public final class RequestGate extends ChannelDuplexHandler {
       long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
       int bytes = framing.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
-      // A request that arrives alone, the common case, costs no look at the clock.
+      // Avoid reading the clock for a request that arrives alone, which is the common case.
       boolean timed = turnChunks > 0 || !last;
       if (timed && !turnTimed) {
         turnTimed = true;
@@ -252,10 +252,11 @@ public final class RequestGate extends ChannelDuplexHandler {
     ctx.fireChannelReadComplete();
   }
 
-  /** Reads from the socket, or schedules a turn, or neither, as the state requires. */
+  /** Updates auto-read and schedules a turn if there is held input to dispatch. */
   private void proceed() {
     if (dispatching) {
-      return; // the local transport would deliver more input at once, ahead of what is left
+      // the local transport would deliver new input immediately, ahead of the remainder
+      return;
     }
     boolean wantsInput = (!paused && held.isEmpty()) || heldBytes < readAheadBytes;
     boolean read = lingering || (wantsInput && !closing);
@@ -296,7 +297,9 @@ public final class RequestGate extends ChannelDuplexHandler {
     account.update();
   }
 
-  /** Decoders ask for more whenever a read has completed no message, even without auto-read. */
+  /**
+   * Suppresses the reads that decoders request after an incomplete message while auto-read is off.
+   */
   @Override
   public void read(ChannelHandlerContext ctx) {
     if (channel.config().isAutoRead()) {

@@ -7,37 +7,43 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Threads for what would hold up all connections of an event loop. There is a pool for each thing
- * that may be slow, so that a service that does not answer delays only those who need it. Threads
- * begin with the first task and end when there is none for a while; tasks do not keep their order.
- * What waits is bounded by the number of connections, each of which has one task at a time.
+ * Thread pools for work that would stall all connections of an event loop. Each kind of slow work
+ * has its own pool, so an unresponsive service delays only its own users. Threads start on demand
+ * and exit when idle, and tasks are not ordered. The queues are bounded by the number of
+ * connections, each of which has one task at a time.
  */
 public final class SlowTasks {
   private static final int IDLE_SECONDS = 10;
   private static final Executor COMPUTING =
       pool("slow-task", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
-  private static final Executor NAMES = pool("names", 8);
-  private static final Executor LOGINS = pool("logins", 4);
+  private static final Executor NAMES = pool("dns-lookup", 8);
+  private static final Executor LOGINS = pool("sasl-login", 4);
   private static final Executor BULK = pool("kafka-bulk", 2);
 
   private SlowTasks() {}
 
-  /** For what computes for milliseconds: the signatures of TLS handshakes, the rounds of SCRAM. */
+  /**
+   * Returns the pool for CPU work that takes milliseconds, such as TLS handshake signatures and
+   * SCRAM hashing.
+   */
   public static Executor executor() {
     return COMPUTING;
   }
 
-  /** For what waits for the name service. */
+  /** Returns the pool for DNS lookups. */
   public static Executor names() {
     return NAMES;
   }
 
-  /** For this server's logins at others, which may wait for Kerberos. */
+  /** Returns the pool for this server's outgoing SASL logins, which may block on Kerberos. */
   public static Executor logins() {
     return LOGINS;
   }
 
-  /** For Kafka requests that compute for long, so that they do not delay handshakes and logins. */
+  /**
+   * Returns the pool for long-running Kafka requests, so that they do not delay handshakes and
+   * logins.
+   */
   public static Executor bulk() {
     return BULK;
   }

@@ -8,15 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a connection that is half-closed or closing once it stops making progress. Nothing else
- * would: no more input comes, and a peer that is gone is only noticed by a write. Owned by the
+ * Closes a half-closed or closing connection once it stops making progress. Nothing else would
+ * close it, because no more input arrives and a dead peer is only detected by a write. Owned by the
  * connection's event loop.
  */
 final class StallTimer implements Runnable {
   /** How long the peer may leave a response unread. */
   static final long PERIOD_MS = 60_000;
 
-  /** For how many periods the server may have nothing to send. */
+  /** The number of periods that the connection may wait for a response that is not ready. */
   static final int MAX_SILENT_PERIODS = 10;
 
   private static final Logger log = LoggerFactory.getLogger(StallTimer.class);
@@ -56,14 +56,16 @@ final class StallTimer implements Runnable {
     if (stalledPeriods >= (unread ? 1 : MAX_SILENT_PERIODS)) {
       log.info(
           "Closing a connection before its last response, because {} peer={} waitedMs={}",
-          unread ? "the client does not read" : "the client has closed and none is ready",
+          unread
+              ? "the client is not reading"
+              : "the client has closed its side and no response is ready",
           channel.remoteAddress(),
           stalledPeriods * PERIOD_MS);
       RequestGate.abort(channel);
     }
   }
 
-  /** A number that changes whenever the socket takes bytes. */
+  /** Returns a number that changes whenever the socket accepts bytes. */
   private long position() {
     ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
     return unsent == null ? 0 : unsent.currentProgress() - unsent.totalPendingWriteBytes();

@@ -103,8 +103,8 @@ final class TlsHalfClose extends ChannelInboundHandlerAdapter {
       ctx.channel().close(); // no request was sent
       return;
     }
-    // Two hops: the SslHandler may deliver the first plaintext in a task that it queues after it
-    // has notified this listener. A handshake that fails or times out closes the connection.
+    // Defer twice, because the SslHandler may deliver the first plaintext in a task that it queues
+    // after notifying this listener. A handshake that fails or times out closes the connection.
     Executor loop = ctx.executor();
     Runnable fire = () -> ctx.fireUserEventTriggered(InputEvent.CLOSED);
     tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));

@@ -24,15 +24,15 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The event loops that carry TCP, and the channel classes that go with them: epoll where its
- * library loads, else the JDK's selector. {@code -Dcastellan.transport=nio} asks for the selector.
+ * The event loops for TCP and their matching channel classes: epoll if its native library loads,
+ * otherwise NIO. {@code -Dcastellan.transport=nio} forces NIO.
  *
  * @param name {@code epoll} or {@code nio}
- * @param eventLoops the loops; listeners and their connections share them
- * @param serverChannel what a listener is made of
- * @param clientChannel what an outgoing connection is made of
- * @param security what stands first in the pipeline of every connection that a listener accepts;
- *     who makes connections asks it too
+ * @param eventLoops the event loops, shared by listeners and their connections
+ * @param serverChannel the channel class for listeners
+ * @param clientChannel the channel class for outgoing connections
+ * @param security installs the first handlers of every accepted connection; code that opens
+ *     connections calls it too
  */
 public record Transport(
     String name,
@@ -43,10 +43,10 @@ public record Transport(
     implements AutoCloseable {
 
   /**
-   * Make event loops on the best transport here.
+   * Creates event loops on the best available transport.
    *
-   * @param threadName prefix of the threads' names
-   * @param threads how many loops
+   * @param threadName the thread name prefix
+   * @param threads the number of event loops
    */
   public static Transport open(String threadName, int threads) {
     boolean epoll = !"nio".equals(System.getProperty("castellan.transport")) && Epoll.isAvailable();
@@ -67,12 +67,12 @@ public record Transport(
             ChannelSecurity.NONE);
   }
 
-  /** The same event loops, with this security on their connections. */
+  /** Returns a transport with the same event loops and the given connection security. */
   public Transport securedBy(ChannelSecurity other) {
     return new Transport(name, eventLoops, serverChannel, clientChannel, other);
   }
 
-  /** Loops that look at their sockets every few milliseconds, however many tasks they have. */
+  /** Event loops that poll their sockets every few milliseconds, however many tasks are queued. */
   private static final class Loops extends MultiThreadIoEventLoopGroup {
     private static final long TASKS_MS = 5;
 
@@ -87,7 +87,7 @@ public record Transport(
     }
   }
 
-  /** The threads of the loops, by the JVM's numbers for them. */
+  /** Returns the JVM thread ids of the event loops. */
   public List<Long> threadIds() {
     List<Long> ids = new ArrayList<>();
     for (EventExecutor loop : eventLoops) {
@@ -98,7 +98,7 @@ public record Transport(
     return ids;
   }
 
-  /** End the loops and wait for them, at most two seconds. */
+  /** Shuts down the event loops and waits for at most two seconds. */
   @Override
   public void close() {
     eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);

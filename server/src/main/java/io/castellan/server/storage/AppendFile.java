@@ -13,16 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that grows at its end. Owned by one lane; {@link #channel} may be read, and {@link
- * #forceWritten forced}, from any thread.
+ * An append-only file. Owned by one lane; any thread may read from {@link #channel} and call {@link
+ * #forceWritten}.
  *
- * <p>After a failed write, force or truncation the content is unknown: the file is <em>failed</em>,
- * and every later call but {@link #close} throws the first error again. What was forced before is
- * safe. Only a write for which there was no room leaves the file as it was, and usable: what did
- * fit is cut off again.
+ * <p>After a failed write, fsync or truncation the contents are unknown. The file is then
+ * <em>failed</em>, and every later call except {@link #close} rethrows the first error. Data that
+ * was fsynced earlier is safe. The exception is an append that ran out of disk space: {@link
+ * #unstage} truncates the partial write and makes the file usable again.
  *
- * <p>What is {@linkplain #stage staged} is in no file yet: the next {@link #write}, or any other
- * call that changes the file or depends on its content, writes all of it with one system call.
+ * <p>{@linkplain #stage Staged} data is only in memory. The next {@link #write}, or any other call
+ * that changes or depends on the contents, writes all of it with one system call.
  */
 public final class AppendFile implements AutoCloseable {
   private static final int ZEROS_BYTES = 1 << 16;
@@ -42,9 +42,9 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Makes a new, empty file and forces its name.
+   * Creates an empty file and fsyncs its directory.
    *
-   * @throws StorageException if it exists already
+   * @throws StorageException if the file already exists
    */
   public static AppendFile create(Path path) {
     AppendFile file = open(path, 0, StandardOpenOption.CREATE_NEW);
@@ -58,24 +58,23 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Gives a file that exists another name, forces that, and opens it to be written over from its
-   * beginning.
+   * Durably renames an existing file and opens it to be overwritten from the start.
    *
-   * @throws StorageException if there is a file of that name already
+   * @throws StorageException if the new name already exists
    */
   public static AppendFile take(Path existing, Path path) {
     if (Files.exists(path)) {
-      throw StorageException.refused(path, "file exists (expected: none)");
+      throw StorageException.refused(path, "the file already exists");
     }
     Directories.rename(existing, path);
     return open(path, 0);
   }
 
   /**
-   * Opens a file that exists, to append at a position that need not be its end: what follows is
-   * overwritten, but stays until then.
+   * Opens an existing file for appending at a position that need not be its end. Bytes after that
+   * position remain until they are overwritten.
    *
-   * @param position where to append, in bytes
+   * @param position the byte position of the next append
    */
   public static AppendFile open(Path path, long position) {
     return open(path, position, StandardOpenOption.WRITE);
@@ -93,25 +92,25 @@ public final class AppendFile implements AutoCloseable {
     }
   }
 
-  /** Returns where the file lies. */
+  /** Returns the file's path. */
   public Path path() {
     return path;
   }
 
   /**
-   * Returns where the next byte will be written; everything before it has been written, though
-   * perhaps not forced.
+   * Returns the position of the next append. Everything before it has been written, but not
+   * necessarily fsynced.
    */
   public long position() {
     return position;
   }
 
-  /** Returns the channel, for reading at positions and for sendfile only. */
+  /** Returns the channel, for positional reads and sendfile only. */
   public FileChannel channel() {
     return channel;
   }
 
-  /** Returns the file's size in bytes, room that was made in advance included. */
+  /** Returns the file's size in bytes, including preallocated space. */
   public long size() {
     write();
     try {
@@ -122,17 +121,17 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Takes bytes that are to be appended by the next {@link #write}. Nobody may change them until
-   * then.
+   * Stages bytes for the next {@link #write}. They must not be modified until then.
    *
-   * @param buf its readable bytes; retained until they are written, its indices are not moved
+   * @param buf the readable bytes to append; the buffer is retained until they are written, and its
+   *     indices are not changed
    */
   public void stage(ByteBuf buf) {
     checkUsable();
     staged.add(buf.retainedSlice());
   }
 
-  /** Appends everything that is staged, with as few system calls as there can be. */
+  /** Appends all staged bytes with as few system calls as possible. */
   public void write() {
     checkUsable();
     if (staged.isEmpty()) {
@@ -155,8 +154,8 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Gives up what is staged, as if it had never been. If the file has failed since there was no
-   * room for an append, what did fit of it is cut off, and the file can be used again.
+   * Discards the staged bytes. If an append failed for lack of disk space, the partial write is
+   * truncated and the file becomes usable again.
    *
    * @throws StorageException if the file has failed in another way
    */
@@ -175,7 +174,10 @@ public final class AppendFile implements AutoCloseable {
     checkUsable();
   }
 
-  /** Whether it may be closed and opened again without anybody noticing. */
+  /**
+   * Returns whether the file can be closed and reopened without losing staged data or a recorded
+   * failure.
+   */
   public boolean isIdle() {
     return staged.isEmpty() && failure == null && forceFailure == null;
   }
@@ -186,8 +188,8 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Appends the readable bytes of a buffer, which may consist of several, without copying them;
-   * moves its reader index.
+   * Appends the readable bytes of a possibly composite buffer without copying, and advances its
+   * reader index.
    */
   public void append(ByteBuf buf) {
     if (buf.nioBufferCount() == 1) {
@@ -218,8 +220,7 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Appends the remaining bytes of several buffers, in order, with as few system calls as there can
-   * be.
+   * Appends the remaining bytes of several buffers in order, with as few system calls as possible.
    */
   public void append(ByteBuffer... buffers) {
     write();
@@ -244,9 +245,8 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Makes room in advance: the file becomes at least this long, with zeros after what has been
-   * written. Later appends into the room need no change of the file's size, so that forcing them is
-   * cheaper.
+   * Extends the file with zeros to at least this size. Later appends within that size do not change
+   * the file's length, which makes fsync cheaper.
    */
   public void extend(long size) {
     write();
@@ -260,11 +260,11 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Fills a part of the room that {@link #extend} has made with zeros, for which there may be only
-   * a hole yet: forcing what is later appended there need not tell the file system of new blocks,
-   * one write to the device instead of two or three.
+   * Writes zeros to part of the space from {@link #extend}, which may still be a hole. A later
+   * fsync of appends there allocates no blocks, so it needs one device write instead of two or
+   * three.
    *
-   * @param from not before {@link #position}
+   * @param from the start position, at or after {@link #position}
    */
   public void zero(long from, long until) {
     write();
@@ -280,10 +280,10 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Returns once everything that has been appended is on stable storage.
+   * Writes the staged bytes and fsyncs the file.
    *
-   * @param metadata whether also times and such must be; the size always is when reading back needs
-   *     it
+   * @param metadata whether metadata such as timestamps is synced too; the size always is if it is
+   *     needed to read the data
    */
   public void force(boolean metadata) {
     write();
@@ -291,21 +291,23 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * As {@link #force}, but for what is staged. Any thread: the owner may write meanwhile, and hears
-   * of a failure at its next call.
+   * Like {@link #force}, but does not write staged bytes. May be called on any thread while the
+   * owner keeps writing; the owner sees a failure on its next call.
    */
   public void forceWritten(boolean metadata) {
     checkForced();
     try {
       channel.force(metadata);
     } catch (IOException e) {
-      StorageException broken = StorageException.broken("force", path, e);
+      StorageException broken = StorageException.broken("fsync", path, e);
       forceFailure = broken;
       throw broken;
     }
   }
 
-  /** Cuts the file to this size and appends there from now on. The cut is not forced. */
+  /**
+   * Truncates the file to this size and continues appending there. The truncation is not fsynced.
+   */
   public void truncate(long size) {
     write();
     try {
@@ -317,7 +319,7 @@ public final class AppendFile implements AutoCloseable {
     position = size;
   }
 
-  /** Closes the file without forcing it, nor writing what is staged. */
+  /** Closes the file without fsyncing it or writing staged bytes. */
   @Override
   public void close() {
     releaseStaged();

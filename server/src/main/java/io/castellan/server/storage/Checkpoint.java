@@ -11,39 +11,40 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small text file that is replaced as a whole: after a crash it holds either the old text or the
- * new one. Owned by one lane.
+ * A small text file that is replaced atomically, so that after a crash it holds either the old or
+ * the new text. Owned by one lane.
  *
- * <p>The new text goes to {@code <name>.tmp}, which is forced and renamed, and then the directory
- * is forced: the order that both stock servers use for their epoch, offset and recovery files.
+ * <p>The new text is written to {@code <name>.tmp}, which is fsynced and renamed, and then the
+ * directory is fsynced. Apache Kafka and ZooKeeper use the same order for their epoch, offset and
+ * recovery files.
  */
 public final class Checkpoint {
-  /** What is appended to the file's name while it is being written. */
+  /** The suffix of the file while it is being written. */
   public static final String TEMPORARY_SUFFIX = ".tmp";
 
-  /** The longest text that is read: far more than any checkpoint has. */
+  /** The maximum size that is read, far above that of any real checkpoint. */
   public static final long MAX_BYTES = 256L << 20;
 
   private final Path path;
   private final Path temporary;
 
-  /** The checkpoint in this file, which need not exist. */
+  /** Creates a checkpoint for this file, which need not exist. */
   public Checkpoint(Path path) {
     this.path = path;
     this.temporary = path.resolveSibling(path.getFileName() + TEMPORARY_SUFFIX);
   }
 
-  /** Returns where the file lies. */
+  /** Returns the file's path. */
   public Path path() {
     return path;
   }
 
-  /** Replaces the text; on return it is on stable storage. */
+  /** Atomically and durably replaces the text. */
   public void write(String text) {
     write(StandardCharsets.UTF_8.encode(text));
   }
 
-  /** Replaces what is in the file; on return it is on stable storage. */
+  /** Atomically and durably replaces the contents. */
   public void write(ByteBuffer bytes) {
     try (FileChannel channel =
         FileChannel.open(
@@ -61,15 +62,12 @@ public final class Checkpoint {
     Directories.rename(temporary, path);
   }
 
-  /** Returns the text, or null when there is no such file. */
+  /** Returns the text, or null if the file does not exist. */
   public @Nullable String read() {
     return read(path);
   }
 
-  /**
-   * Returns the text that an interrupted {@link #write} has left behind, or null when there is
-   * none.
-   */
+  /** Returns the text left behind by an interrupted {@link #write}, or null if there is none. */
   public @Nullable String readTemporary() {
     return read(temporary);
   }
@@ -78,7 +76,13 @@ public final class Checkpoint {
     try {
       long size = Files.size(file);
       if (size > MAX_BYTES) {
-        throw StorageException.corrupt(file, "size: " + size + " (expected: <= " + MAX_BYTES + ")");
+        throw StorageException.corrupt(
+            file,
+            "the file has "
+                + size
+                + " bytes, which is too large for a checkpoint (the limit is "
+                + MAX_BYTES
+                + ")");
       }
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     } catch (NoSuchFileException e) {

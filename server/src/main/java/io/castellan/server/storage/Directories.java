@@ -9,39 +9,36 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
 /**
- * What happens to names: they are made, changed and removed so that a crash leaves either the old
- * state or the new one.
+ * Creates, renames and deletes files and directories durably, so that a crash leaves either the old
+ * or the new state.
  */
 public final class Directories {
   private Directories() {}
 
-  /**
-   * Makes sure that what has been created, renamed or deleted in a directory is so after a crash.
-   */
+  /** Fsyncs a directory, which makes its created, renamed and deleted entries durable. */
   public static void force(Path directory) {
     changeAndForce(directory, () -> {});
   }
 
   /**
-   * Opens the directory before the change, so that a lack of file descriptors leaves everything as
-   * it was.
+   * Opens the directory before the change, so that running out of file descriptors changes nothing.
    */
   private static void changeAndForce(Path directory, Runnable change) {
     FileChannel opened;
     try {
       opened = FileChannel.open(directory, StandardOpenOption.READ);
     } catch (IOException e) {
-      throw StorageException.failed("force directory", directory, e);
+      throw StorageException.failed("fsync directory", directory, e);
     }
     try (FileChannel channel = opened) {
       change.run();
       channel.force(true);
     } catch (IOException e) {
-      throw StorageException.broken("force directory", directory, e);
+      throw StorageException.broken("fsync directory", directory, e);
     }
   }
 
-  /** Makes a directory with all its parents, unless it is there, and forces its name. */
+  /** Creates a directory and its parents if it does not exist, and fsyncs its parent. */
   public static void create(Path directory) {
     if (Files.isDirectory(directory)) {
       return;
@@ -54,9 +51,7 @@ public final class Directories {
     forceParent(directory);
   }
 
-  /**
-   * Gives a file another name, in place of a file that may have that name, and forces the change.
-   */
+  /** Atomically renames a file, replacing any existing target, and fsyncs the directory. */
   public static void rename(Path from, Path to) {
     changeAndForce(
         Objects.requireNonNull(to.toAbsolutePath().getParent()),
@@ -70,7 +65,7 @@ public final class Directories {
         });
   }
 
-  /** Deletes a file, if it exists, and forces the change. Returns whether it did. */
+  /** Deletes a file if it exists and fsyncs the directory. Returns whether the file existed. */
   public static boolean delete(Path file) {
     boolean existed;
     try {
@@ -84,7 +79,7 @@ public final class Directories {
     return existed;
   }
 
-  /** Forces the directory in which a file or directory lies. */
+  /** Fsyncs the parent directory of a path. */
   public static void forceParent(Path path) {
     Path parent = path.toAbsolutePath().getParent();
     if (parent != null) {

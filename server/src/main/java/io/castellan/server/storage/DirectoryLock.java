@@ -9,9 +9,9 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to a directory: while one process holds it, another that asks for it is told at once.
- * The kernel takes it back when the process dies, however it dies; the file that stands for it
- * stays and means nothing by itself.
+ * An exclusive lock on a directory. A second attempt to take it fails immediately. The kernel
+ * releases the lock when the process exits for any reason; the lock file remains and means nothing
+ * by itself.
  */
 public final class DirectoryLock implements AutoCloseable {
   private final Path file;
@@ -23,11 +23,11 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Takes the lock.
+   * Acquires the lock.
    *
-   * @param directory which must exist
+   * @param directory an existing directory
    * @param fileName the name of the lock file in it
-   * @throws StorageException if the lock is held, by this or by another process, or cannot be taken
+   * @throws StorageException if this or another process holds the lock, or it cannot be acquired
    */
   public static DirectoryLock acquire(Path directory, String fileName) {
     Path file = directory.resolve(fileName);
@@ -49,7 +49,10 @@ public final class DirectoryLock implements AutoCloseable {
     }
     if (!taken) {
       throw StorageException.refused(
-          directory, "directory is in use: another process holds " + fileName);
+          directory,
+          "directory is in use: another process holds "
+              + fileName
+              + ". Stop that process or configure another directory");
     }
     return new DirectoryLock(file, channel);
   }
@@ -62,7 +65,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  /** Gives the lock back. */
+  /** Releases the lock. */
   @Override
   public void close() {
     close(channel, file);

@@ -21,17 +21,17 @@ import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyError;
 
 /**
- * Loads the native libraries that are packed in jars, also when {@code java.io.tmpdir} is
- * read-only, full or mounted {@code noexec}. Any thread.
+ * Loads the native libraries that are packed in jars, even if {@code java.io.tmpdir} is read-only,
+ * full or mounted {@code noexec}. Thread-safe.
  *
- * <p>A library is extracted into a new directory that only this user can enter, and the directory
+ * <p>A library is extracted into a new directory that only this user can access, and the directory
  * is deleted as soon as the library is loaded. A class whose initializer has failed stays unusable,
- * so each candidate directory is tested before a library is pointed at it.
+ * so each candidate directory is tested before it is used.
  */
 public final class NativeLibraries {
   private static final Logger log = LoggerFactory.getLogger(NativeLibraries.class);
 
-  /** Disk space that any of the libraries fits into. */
+  /** Enough disk space for any of the libraries. */
   private static final long LIBRARY_BYTES = 2 << 20;
 
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -51,10 +51,10 @@ public final class NativeLibraries {
   }
 
   /**
-   * Loads snappy-java's library unless it is loaded.
+   * Loads snappy-java's library if it is not loaded yet.
    *
    * @throws NativeLibraryException if it cannot be loaded
-   * @throws StorageException if the process is out of file descriptors at the moment
+   * @throws StorageException if the process is currently out of file descriptors
    */
   public static void requireSnappy() {
     if (!SNAPPY.loaded) {
@@ -69,7 +69,7 @@ public final class NativeLibraries {
     }
   }
 
-  /** Loads zstd-jni's library unless it is loaded; throws as {@link #requireSnappy} does. */
+  /** Loads zstd-jni's library if it is not loaded yet. Throws as {@link #requireSnappy} does. */
   public static void requireZstd() {
     if (!ZSTD.loaded) {
       ZSTD.load(
@@ -80,8 +80,8 @@ public final class NativeLibraries {
   }
 
   /**
-   * Runs what loads one of Netty's libraries. Netty reads its directory once, and falls back to
-   * Java by itself if no directory is usable.
+   * Runs code that loads one of Netty's libraries. Netty reads its work directory only once, and
+   * falls back to pure Java if no directory is usable.
    */
   public static void loadNetty(Runnable loader) {
     Library netty = new Library("epoll");
@@ -92,7 +92,8 @@ public final class NativeLibraries {
             directory -> withProperty(NETTY_DIRECTORY, directory, loader),
             problems)) {
       log.warn(
-          "Cannot extract the native epoll library, falling back to NIO. Set -Djava.io.tmpdir to a writable directory that is not mounted noexec tried={}",
+          "Cannot extract the native epoll library, falling back to NIO. Set -Djava.io.tmpdir to a"
+              + " writable directory that is not mounted noexec tried={}",
           problems);
     }
   }
@@ -138,9 +139,10 @@ public final class NativeLibraries {
     }
 
     /**
-     * Loads the library. A failure is logged, and repeated to callers for a while without a retry.
+     * Loads the library. A failure is logged, and is rethrown to later callers for a while without
+     * a retry.
      *
-     * @param installed whether the operator has named a copy that needs no extraction
+     * @param installed whether the operator has configured a copy that needs no extraction
      * @param loader extracts the library into a directory and loads it
      */
     synchronized void load(List<Path> candidates, boolean installed, Consumer<Path> loader) {
@@ -159,7 +161,8 @@ public final class NativeLibraries {
         failure = "the server cannot load the native " + name + " library; see its log";
         failedAtNanos = System.nanoTime();
         log.error(
-            "Cannot load the native {} library, so requests that need it fail. Set -Djava.io.tmpdir to a writable directory that is not mounted noexec tried={}",
+            "Cannot load the native {} library, so requests that need it fail. Set -Djava.io.tmpdir"
+                + " to a writable directory that is not mounted noexec tried={}",
             name,
             problems);
         throw new NativeLibraryException(failure);
@@ -206,8 +209,8 @@ public final class NativeLibraries {
   }
 
   /**
-   * Named like a log that is being deleted: if a kill leaves it in one of {@code log.dirs}, both
-   * Castellan and Apache Kafka start and remove it.
+   * Returns a name that looks like a partition directory marked for deletion. If a crash leaves it
+   * in one of {@code log.dirs}, both Castellan and Apache Kafka still start and remove it.
    */
   private static String privateName() {
     ThreadLocalRandom random = ThreadLocalRandom.current();
@@ -240,7 +243,8 @@ public final class NativeLibraries {
       Files.delete(directory);
     } catch (IOException e) {
       log.warn(
-          "Cannot delete an extracted native library; it is not needed any more directory={} reason={}",
+          "Cannot delete an extracted native library; it is not needed any more directory={}"
+              + " reason={}",
           directory,
           e.toString());
     }

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A file that is read at positions. Any thread may read at any time; nothing here moves.
+ * A read-only file accessed by position. It has no cursor, so any thread may read at any time.
  *
- * <p>Reads of a region that a crash has left short are an error that names the position, never
- * fewer bytes than were asked for.
+ * <p>{@link #readFully} never returns a short read: a region that a crash has truncated is an error
+ * that names the position.
  */
 public final class PositionedFile implements AutoCloseable {
   private final Path path;
@@ -31,7 +31,7 @@ public final class PositionedFile implements AutoCloseable {
     }
   }
 
-  /** Returns where the file lies. */
+  /** Returns the file's path. */
   public Path path() {
     return path;
   }
@@ -51,7 +51,7 @@ public final class PositionedFile implements AutoCloseable {
   }
 
   /**
-   * Fills the rest of a buffer from a position on.
+   * Fills the remainder of a buffer, starting at a file position.
    *
    * @throws StorageException if the file ends before the buffer is full
    */
@@ -62,14 +62,19 @@ public final class PositionedFile implements AutoCloseable {
       throw StorageException.failed(
           "read",
           path,
-          new EOFException("end at " + (position + read) + " (expected: >= " + end + ")"));
+          new EOFException(
+              "unexpected end of file at position "
+                  + (position + read)
+                  + " (needed to read up to "
+                  + end
+                  + ")"));
     }
   }
 
   /**
-   * Reads into a buffer from a position on until it is full or the file ends.
+   * Reads from a file position until the buffer is full or the file ends.
    *
-   * @return how many bytes were read, 0 at or after the end
+   * @return the number of bytes read; 0 at or after the end of the file
    */
   public int read(ByteBuffer into, long position) {
     int total = 0;

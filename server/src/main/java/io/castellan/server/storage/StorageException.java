@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file or directory that cannot be read, written, or trusted. The text begins with what was tried
- * and names the path.
+ * Thrown when a file or directory cannot be read, written or trusted. The message names the
+ * operation and the path.
  *
- * <p>Whoever owns the directory decides: a log directory of a broker goes offline, a server without
- * its log stops.
+ * <p>The directory's owner decides what happens next: a broker takes the log directory offline, and
+ * a server that has lost its log stops.
  */
 public class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -28,15 +28,15 @@ public class StorageException extends RuntimeException {
     this.full = full;
   }
 
-  /** For subclasses: a failure that is not for lack of a resource. */
+  /** Creates an exception for a failure other than resource exhaustion. */
   protected StorageException(String message, @Nullable Path path, @Nullable Throwable cause) {
     this(message, path, cause, false);
   }
 
   /**
-   * An operation has failed.
+   * Creates an exception for a failed operation.
    *
-   * @param action what was tried, such as {@code append to}
+   * @param action the attempted operation, such as {@code append to}
    */
   public static StorageException failed(String action, Path path, IOException cause) {
     return new StorageException(
@@ -47,11 +47,11 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * An operation has failed after which nobody knows what is on the disk, even if the disk is only
-   * full. It counts as {@link #isFull} only if the file could not be opened for lack of
+   * Creates an exception for a failure that leaves the on-disk state unknown, even if the disk is
+   * merely full. It counts as {@link #isFull} only if the file could not be opened for lack of
    * descriptors.
    *
-   * @param action what was tried, such as {@code force}
+   * @param action the attempted operation, such as {@code fsync}
    */
   public static StorageException broken(String action, Path path, IOException cause) {
     return new StorageException(
@@ -62,30 +62,31 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * A file's content is not what it must be.
+   * Creates an exception for corrupt file contents.
    *
-   * @param problem what is wrong, in the form {@code what: value (expected: …)}
+   * @param problem a description of what is wrong
    */
   public static StorageException corrupt(Path path, String problem) {
     return new StorageException(path + ": " + problem, path, null, false);
   }
 
-  /** A file's content is not what it must be, at a position. */
+  /** Creates an exception for corrupt file contents at a position. */
   public static StorageException corrupt(Path path, long position, String problem) {
     return new StorageException(
         path + " at position " + position + ": " + problem, path, null, false);
   }
 
-  /** A rule about a file or directory is broken that is neither a failure nor corruption. */
+  /**
+   * Creates an exception for a violated precondition that is neither an I/O failure nor corruption.
+   */
   public static StorageException refused(Path path, String why) {
     return new StorageException(path + ": " + why, path, null, false);
   }
 
   /**
-   * Returns whether nothing is broken, but a resource is exhausted: disk space, the disk quota, or
-   * {@linkplain #isOutOfDescriptors file descriptors}. What was on the disk before can still be
-   * trusted, and the operation can be retried. A failed fsync never counts: what was written before
-   * it may be gone.
+   * Returns whether the cause is only an exhausted resource: disk space, the disk quota or
+   * {@linkplain #isOutOfDescriptors file descriptors}. The existing data can still be trusted, and
+   * the operation can be retried. A failed fsync never counts, because earlier writes may be lost.
    */
   public boolean isFull() {
     return full;
@@ -96,7 +97,7 @@ public class StorageException extends RuntimeException {
     return full && getCause() != null && !isForWantOfSpace(getCause());
   }
 
-  /** Returns whether a file or directory does not exist, which says nothing about the disk. */
+  /** Returns whether a file or directory does not exist, which does not indicate a disk failure. */
   public boolean isMissing() {
     return getCause() instanceof NoSuchFileException;
   }
@@ -109,8 +110,8 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * The system's error texts are translated. In another language, the sign is that opening an
-   * unrelated file fails for the same reason.
+   * Detects EMFILE and ENFILE. The OS's error texts are localized, so in other languages this
+   * checks whether opening an unrelated file fails for the same reason.
    */
   private static boolean isForWantOfDescriptors(IOException cause) {
     if (String.valueOf(cause.getMessage()).contains("Too many open files")) {
@@ -127,7 +128,7 @@ public class StorageException extends RuntimeException {
     }
   }
 
-  /** The JDK has no class of exception for ENOSPC and EDQUOT, only their texts. */
+  /** Detects ENOSPC and EDQUOT by their texts, because the JDK has no exception class for them. */
   private static boolean isForWantOfSpace(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     return text.contains("No space left on device")
@@ -135,7 +136,7 @@ public class StorageException extends RuntimeException {
         || (!text.contains("Too many open files") && text.equals(Full.TEXT));
   }
 
-  /** What the system calls a full disk in the language that the process was started in. */
+  /** The OS's message for a full disk in the process's locale. */
   private static final class Full {
     static final String TEXT = ask();
 
@@ -155,8 +156,8 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * The JDK's file exceptions often have nothing but the path as their text; then the class says
-   * what happened.
+   * Returns the failure's reason. The JDK's file exceptions often have only the path as their
+   * message, in which case the class name is used.
    */
   private static String reason(IOException cause) {
     if (cause instanceof java.nio.file.FileSystemException fs) {

@@ -1,13 +1,14 @@
 /**
- * Files, with the two things that a store needs of them: nothing is acknowledged that is not on
- * disk, and an error names its file.
+ * File primitives for durable storage: nothing is acknowledged before it is on disk, and every
+ * error names its file.
  *
- * <p>A new name is only safe once its directory has been forced, so whatever creates, renames or
- * deletes a file here forces the directory as well. A write or force that has failed is never tried
- * again: after a failed fsync, Linux may drop the dirty pages and report success the next time (the
- * "fsyncgate" of 2018), so the file refuses everything from then on.
+ * <p>A directory entry is durable only after its directory has been fsynced, so every create,
+ * rename or delete here also fsyncs the directory. A failed write or fsync is never retried. After
+ * a failed fsync, Linux may drop the dirty pages and report success the next time ("fsyncgate",
+ * 2018), so the file rejects all further operations.
  *
- * <p>Rejected: memory-mapped writing, where a full disk is a SIGBUS and not an error.
+ * <p>Memory-mapped writes were rejected, because they turn a full disk into a SIGBUS instead of an
+ * error.
  */
 @NullMarked
 package io.castellan.server.storage;

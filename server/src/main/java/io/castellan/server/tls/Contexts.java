@@ -26,7 +26,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the JDK's context of settings. */
+/** Builds an {@code SSLContext} from {@link TlsSettings}. */
 final class Contexts {
   private Contexts() {}
 
@@ -105,7 +105,7 @@ final class Contexts {
       trust = x509(factory);
     }
     if (settings.names().rules() == TlsSettings.NameRules.JDK) {
-      return trust; // the engine's endpoint identification algorithm turns the check on
+      return trust; // the engine's endpoint identification algorithm enables the check
     }
     if (trust instanceof X509ExtendedTrustManager extended) {
       return new NamedTrust(extended, settings.names());

@@ -3,9 +3,12 @@ package io.castellan.server.tls;
 import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 
-/** Told of the handshake of a connection, on its event loop, before anything is read. */
+/**
+ * Is notified of a connection's TLS handshake, on its event loop and before any application data is
+ * read.
+ */
 public interface Handshake {
-  /** Nobody is interested. */
+  /** A listener that ignores all events. */
   Handshake IGNORED =
       new Handshake() {
         @Override
@@ -15,18 +18,21 @@ public interface Handshake {
         public void onFailed() {}
       };
 
-  /** One begins; false when there is no room for it and the connection is to be closed. */
+  /**
+   * Called when a handshake starts. Returns false to close the connection, for example when too
+   * many handshakes are in progress.
+   */
   default boolean onBegin() {
     return true;
   }
 
   /**
-   * Both sides agree.
+   * Called when the handshake succeeds.
    *
-   * @param certificate of the other side, which is trusted; null when it has shown none
+   * @param certificate the peer's trusted certificate, or null if it presented none
    */
   void onSecured(@Nullable X509Certificate certificate);
 
-  /** They do not; the reason is in the log, and the connection is closed. */
+  /** Called when the handshake fails. The reason has been logged, and the connection is closed. */
   void onFailed();
 }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands behind the handler of TLS until the handshake is over, and says in one line why it failed.
- * Owned by the connection's event loop.
+ * Sits behind the SslHandler until the handshake completes, and logs a failure in one line. Owned
+ * by the connection's event loop.
  */
 final class HandshakeWatch extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HandshakeWatch.class);
@@ -38,7 +38,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     } else {
       failed = true;
       tell(context, completion.cause());
-      handshake.onFailed(); // the handler of TLS closes the connection
+      handshake.onFailed(); // the SslHandler closes the connection
     }
   }
 
@@ -52,19 +52,22 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Who only looks whether a port is open, as monitors do, is no failure. */
+  /**
+   * Logs a failed handshake. A peer that only probes the port, as monitors do, is logged at DEBUG.
+   */
   private static void tell(ChannelHandlerContext context, Throwable cause) {
     Throwable root = cause;
     while (root.getCause() != null) {
       root = root.getCause();
     }
     if (root instanceof ClosedChannelException) {
-      log.debug("connection closed during its tls handshake peer={}", peer(context));
+      log.debug("Connection closed during the TLS handshake peer={}", peer(context));
     } else {
-      // The message about plain text repeats all of it in hex, passwords included.
+      // The message of NotSslRecordException contains a hex dump of the input, including any
+      // passwords.
       log.warn(
-          "connection closed, tls handshake failed: {} peer={}",
-          root instanceof NotSslRecordException ? "no tls spoken" : root.getMessage(),
+          "TLS handshake failed, closing the connection: {} peer={}",
+          root instanceof NotSslRecordException ? "the peer is not using TLS" : root.getMessage(),
           peer(context));
     }
   }
@@ -73,7 +76,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     return String.valueOf(context.channel().remoteAddress());
   }
 
-  /** The same failure comes this way too, and once is enough. */
+  /** Suppresses the handshake failure, which is also delivered as an exception. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!failed) {

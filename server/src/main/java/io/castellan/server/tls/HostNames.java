@@ -13,8 +13,8 @@ import javax.naming.ldap.LdapName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a certificate with a host name or address by Apache ZooKeeper's rules. Kafka's
- * connections use the JDK's own check instead.
+ * Matches a certificate against a host name or address by Apache ZooKeeper's rules. Kafka
+ * connections use the JDK's check instead.
  */
 final class HostNames {
   private static final int DNS = 2;
@@ -23,11 +23,11 @@ final class HostNames {
   private HostNames() {}
 
   /**
-   * Whether a certificate names this host.
+   * Returns whether a certificate is valid for this host.
    *
-   * @param host a name or an address
-   * @param lenient whether a host name may match the common name of a certificate that has IP
-   *     alternative names only
+   * @param host a host name or IP address
+   * @param lenient whether a host name may match the common name of a certificate that has only IP
+   *     alternative names
    */
   static boolean matches(X509Certificate certificate, String host, boolean lenient)
       throws CertificateParsingException {
@@ -52,7 +52,10 @@ final class HostNames {
         : Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(pattern));
   }
 
-  /** The first asterisk of a pattern matches any text within one label. */
+  /**
+   * Matches a host name against a pattern whose first asterisk stands for any text within one
+   * label.
+   */
   static boolean matchesName(String pattern, String host) {
     String wanted = withoutDot(pattern.toLowerCase(Locale.ROOT));
     String given = withoutDot(host.toLowerCase(Locale.ROOT));
@@ -72,7 +75,7 @@ final class HostNames {
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 
-  /** The most specific common name, which is the leftmost one and has the highest index. */
+  /** Returns the most specific common name, which is the leftmost one and has the highest index. */
   private static @Nullable String commonName(X509Certificate certificate) {
     try {
       LdapName subject = new LdapName(certificate.getSubjectX500Principal().getName());

@@ -29,7 +29,7 @@ public final class KeystoreUpdate {
     try {
       before = Stores.ownCertificates(current);
     } catch (ConfigException unreadable) {
-      return; // a store that is gone must remain replaceable
+      return; // a store that can no longer be read must remain replaceable
     }
     List<X509Certificate> after = Stores.ownCertificates(next);
     if (!allowed.subject() && !subjects(before).equals(subjects(after))) {

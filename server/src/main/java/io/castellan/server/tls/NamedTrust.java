@@ -58,7 +58,8 @@ final class NamedTrust extends X509ExtendedTrustManager {
   private void checkName(X509Certificate certificate, @Nullable String host)
       throws CertificateException {
     if (host == null) {
-      throw new CertificateException("certificate of nobody knows which host");
+      throw new CertificateException(
+          "Cannot verify the certificate, because the peer's host is unknown");
     }
     boolean lenient = names.rules() == TlsSettings.NameRules.ZOOKEEPER_LENIENT;
     if (HostNames.matches(certificate, host, lenient)) {
@@ -69,16 +70,19 @@ final class NamedTrust extends X509ExtendedTrustManager {
     String other = skipped ? host : lookUp(host, isAddress);
     if (other.equals(host) || !HostNames.matches(certificate, other, lenient)) {
       throw new CertificateException(
-          "certificate of "
+          "The certificate of "
               + certificate.getSubjectX500Principal().getName()
-              + " is not for "
+              + " does not match the host "
               + host
               + (other.equals(host) ? "" : " or " + other)
               + (skipped ? " (reverse DNS lookup is off, see ssl.allowReverseDnsLookup)" : ""));
     }
   }
 
-  /** The name of an address or the address of a name; the host itself if there is none. */
+  /**
+   * Resolves an address to its name or a name to its address. Returns the host unchanged if that
+   * fails.
+   */
   private static String lookUp(String host, boolean isAddress) {
     try {
       InetAddress address = InetAddress.getByName(host);
@@ -93,21 +97,21 @@ final class NamedTrust extends X509ExtendedTrustManager {
     return trust.getAcceptedIssuers();
   }
 
-  // Nobody calls the rest: whoever is called by us has an engine.
+  // The remaining overloads are never called, because incoming connections always use an SSLEngine.
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    throw new CertificateException("no engine");
+    throw new CertificateException("Hostname verification requires an SSLEngine");
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    throw new CertificateException("no engine");
+    throw new CertificateException("Hostname verification requires an SSLEngine");
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    throw new CertificateException("no engine");
+    throw new CertificateException("Hostname verification requires an SSLEngine");
   }
 }

@@ -21,19 +21,18 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * Keys and certificates in PEM, as they stand one after another in a file, with anything between
- * them (RFC 7468).
+ * Parses the keys and certificates in PEM text, ignoring any text between the blocks (RFC 7468).
  */
 final class PemText {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
 
-  /** The kinds of keys that certificates are made with; a key does not say its own plainly. */
+  /** The key algorithms to try, because a PEM label does not name the algorithm. */
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "DSA", "EdDSA");
 
   private PemText() {}
 
-  /** All certificates, in their order. */
+  /** Returns all certificates in order. */
   static List<X509Certificate> certificates(String text)
       throws IOException, GeneralSecurityException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -47,15 +46,16 @@ final class PemText {
       }
     }
     if (certificates.isEmpty()) {
-      throw new IOException("no certificate (expected: -----BEGIN CERTIFICATE-----)");
+      throw new IOException(
+          "no certificate found; a -----BEGIN CERTIFICATE----- block is required");
     }
     return certificates;
   }
 
   /**
-   * The first private key.
+   * Returns the first private key.
    *
-   * @param password decrypts it; empty for none
+   * @param password the password of an encrypted key, or empty
    */
   static PrivateKey privateKey(String text, String password)
       throws IOException, GeneralSecurityException {
@@ -71,19 +71,20 @@ final class PemText {
         default -> {
           if (block.group(1).endsWith("PRIVATE KEY")) {
             throw new IOException(
-                block.group(1) + " (expected: PKCS #8, as openssl pkcs8 -topk8 makes it)");
+                block.group(1)
+                    + " is not supported; convert it to PKCS #8 with openssl pkcs8 -topk8");
           }
         }
       }
     }
-    throw new IOException("no private key (expected: -----BEGIN PRIVATE KEY-----)");
+    throw new IOException("no private key found; a -----BEGIN PRIVATE KEY----- block is required");
   }
 
   private static byte[] bytes(String base64) throws IOException {
     try {
       return Base64.getMimeDecoder().decode(base64);
     } catch (IllegalArgumentException e) {
-      throw new IOException("not in base 64: " + e.getMessage(), e);
+      throw new IOException("invalid Base64: " + e.getMessage(), e);
     }
   }
 
@@ -91,7 +92,7 @@ final class PemText {
       throws IOException, GeneralSecurityException {
     EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted);
     AlgorithmParameters parameters = info.getAlgParameters();
-    // The scheme's own name is in its parameters where it is of PKCS #5 v2.
+    // For PKCS #5 v2, the name of the actual scheme is in the parameters.
     String scheme =
         info.getAlgName().equals("PBES2") && parameters != null
             ? parameters.toString()
@@ -113,9 +114,9 @@ final class PemText {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
       } catch (InvalidKeySpecException e) {
-        // It is of another kind; there are not many.
+        // Try the next algorithm.
       }
     }
-    throw new InvalidKeySpecException("a private key of an unknown kind");
+    throw new InvalidKeySpecException("the private key uses an unsupported algorithm");
   }
 }

@@ -6,9 +6,9 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
 /**
- * Finds out by a connection's first byte whether it speaks TLS, and leaves the pipeline. Of the
- * protocols that share their port with TLS none begins with the byte of a handshake: a length or a
- * server's number would have to be in the hundreds of millions.
+ * Detects from a connection's first byte whether it uses TLS, then removes itself from the
+ * pipeline. None of the protocols that share a port with TLS starts with the handshake byte,
+ * because a length or server id would have to be in the hundreds of millions.
  */
 final class PlainOrTls extends ByteToMessageDecoder {
   private static final int HANDSHAKE = 22;
@@ -38,6 +38,6 @@ final class PlainOrTls extends ByteToMessageDecoder {
     } else {
       onPlain.run();
     }
-    context.pipeline().remove(this); // which passes on what was read
+    context.pipeline().remove(this); // passes on the bytes already read
   }
 }

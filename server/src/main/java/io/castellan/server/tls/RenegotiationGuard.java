@@ -22,7 +22,7 @@ final class RenegotiationGuard extends ChannelInboundHandlerAdapter {
 
   private RenegotiationGuard() {}
 
-  /** Guards a connection whose handshake has just succeeded, if it is the server side. */
+  /** Installs the guard on the server side of a connection whose handshake has just succeeded. */
   static void install(ChannelHandlerContext context) {
     SslHandler tls = context.pipeline().get(SslHandler.class);
     if (tls == null) {

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Tells whether the files of stores have changed, for whoever is about to use them: looked at when
- * a connection is made, and not more often than it says. For any thread.
+ * Detects changes to key store and trust store files. The files are checked when a connection is
+ * made, at most once per interval. Thread-safe.
  */
 final class StoreFiles {
   private final List<Path> files = new ArrayList<>();
@@ -21,7 +21,9 @@ final class StoreFiles {
   private final AtomicReference<String> seen;
 
   /**
-   * @param pauseNanos how long not to look again
+   * Records the current state of the files.
+   *
+   * @param pauseNanos the minimum interval between checks
    */
   StoreFiles(TlsSettings settings, long pauseNanos) {
     this.pauseNanos = pauseNanos;
@@ -35,7 +37,7 @@ final class StoreFiles {
     seen = new AtomicReference<>(look());
   }
 
-  /** True for one caller after each change. */
+  /** Returns true to exactly one caller after each change. */
   boolean haveChanged() {
     long now = System.nanoTime();
     long last = lookedNanos.get();

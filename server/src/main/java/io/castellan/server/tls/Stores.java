@@ -21,8 +21,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 
 /**
- * Opens key and trust stores. Whatever is wrong with one is a {@link ConfigException} that names
- * its key and its file.
+ * Loads key stores and trust stores. Every problem is reported as a {@link ConfigException} that
+ * names the config key and the file.
  */
 final class Stores {
   private static final String PEM = "PEM";
@@ -30,19 +30,21 @@ final class Stores {
 
   private Stores() {}
 
-  /** What shows others who we are. */
+  /** Returns the key managers that present this server's identity. */
   static KeyManager[] keys(TlsStore store, KeyManagerFactory factory) {
     try {
       factory.init(openKeys(store), keyPassword(store).toCharArray());
       return factory.getKeyManagers();
     } catch (UnrecoverableKeyException e) {
-      throw wrong(store, "the key has another password than the store, or it is wrong");
+      throw wrong(
+          store,
+          "cannot decrypt the private key; its password is wrong or differs from the store's");
     } catch (IOException | GeneralSecurityException e) {
       throw wrong(store, reason(e));
     }
   }
 
-  /** The certificates of the private keys in a store. */
+  /** Returns the certificates of the private keys in a store. */
   static List<X509Certificate> ownCertificates(TlsStore store) {
     try {
       KeyStore keys = openKeys(store);
@@ -76,10 +78,10 @@ final class Stores {
         return;
       }
     }
-    throw wrong(store, "no private key in it");
+    throw wrong(store, "the store contains no private key");
   }
 
-  /** Whom to believe. */
+  /** Loads the trusted certificates. */
   static KeyStore trusted(TlsStore store) {
     try {
       KeyStore trusted;
@@ -93,8 +95,8 @@ final class Stores {
         trusted = load(store, password(store));
       }
       if (trusted.size() == 0) {
-        // Of PKCS #12 without a password, the JDK reads no certificates, and says nothing.
-        throw wrong(store, "no certificate in it, or none without a password");
+        // Without a password, the JDK silently reads no certificates from a PKCS #12 file.
+        throw wrong(store, "the store contains no certificate, or needs a password to read them");
       }
       return trusted;
     } catch (IOException | GeneralSecurityException e) {
@@ -136,7 +138,10 @@ final class Stores {
         : store.pem();
   }
 
-  /** By the ending of the file's name where none is given, as stock ZooKeeper. */
+  /**
+   * Returns the store type. If none is configured, it is inferred from the file extension, as in
+   * Apache ZooKeeper.
+   */
   private static String type(TlsStore store) {
     if (!store.pem().isEmpty()) {
       return PEM;
@@ -148,7 +153,7 @@ final class Stores {
     if (name.endsWith(".pem")) {
       return PEM;
     }
-    // The JDK's own JKS opens files of both kinds.
+    // The JDK's JKS implementation also opens PKCS #12 files.
     return name.endsWith(".p12") || name.endsWith(".pfx") ? "PKCS12" : "JKS";
   }
 

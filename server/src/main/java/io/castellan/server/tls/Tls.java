@@ -19,13 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS as one set of keys of a configuration describes it: makes the handlers that go first into the
- * pipelines of its connections. For any thread.
+ * The TLS context for one group of config keys. Creates the SslHandlers for its connections.
+ * Thread-safe.
  */
 public final class Tls {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
-  /** How often the files of stores are looked at, at most. */
+  /** The minimum interval between checks for changed store files. */
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final TlsSettings settings;
@@ -39,9 +39,9 @@ public final class Tls {
   }
 
   /**
-   * Reads the stores.
+   * Loads the stores.
    *
-   * @throws ConfigException in one line that names the key, and the file if it is one
+   * @throws ConfigException with a one-line message that names the key and any file involved
    */
   public static Tls open(TlsSettings settings) {
     StoreFiles files = new StoreFiles(settings, LOOK_NANOS);
@@ -50,7 +50,10 @@ public final class Tls {
     return tls;
   }
 
-  /** A cipher suite that does not exist would fail every handshake, one by one. */
+  /**
+   * Rejects unknown protocols and cipher suites at startup, because they would fail every
+   * handshake.
+   */
   private void checkNames() {
     SSLParameters known = context.getSupportedSSLParameters();
     check("protocol", settings.protocols(), List.of(known.getProtocols()));
@@ -66,7 +69,7 @@ public final class Tls {
     }
   }
 
-  /** The handler of a connection that came to a port of ours. */
+  /** Creates the handler for an incoming connection. */
   SslHandler accepted(Channel channel) {
     String host =
         channel.remoteAddress() instanceof InetSocketAddress remote && remote.getAddress() != null
@@ -85,9 +88,9 @@ public final class Tls {
   }
 
   /**
-   * The handler of a connection that we make.
+   * Creates the handler for an outgoing connection.
    *
-   * @param host by which name or address the server is called
+   * @param host the server's host name or address
    */
   SslHandler connecting(String host, int port) {
     SSLEngine engine = current().createSSLEngine(host, port);
@@ -96,14 +99,14 @@ public final class Tls {
     return new SslHandler(engine, SlowTasks.executor());
   }
 
-  /** A connection for who waits for it. */
+  /** Opens a blocking TLS socket. */
   public Socket socket(String host, int port) throws IOException {
     SSLSocket socket = (SSLSocket) current().getSocketFactory().createSocket(host, port);
     socket.setSSLParameters(configured(socket.getSSLParameters(), settings.names().ofServers()));
     return socket;
   }
 
-  /** For all the connections that a client makes. */
+  /** Returns the channel security for a client's outgoing connections. */
   public ChannelSecurity ofClient() {
     return new ChannelSecurity() {
       @Override
@@ -117,10 +120,10 @@ public final class Tls {
   }
 
   /**
-   * Puts what TLS needs at the end of the pipeline of a connection that we make; a handshake that
-   * fails is in the log, and closes it.
+   * Appends the TLS handlers to an outgoing connection's pipeline. A failed handshake is logged and
+   * closes the connection.
    *
-   * @param host by which name or address the server is called
+   * @param host the server's host name or address
    */
   public void connect(Channel channel, String host, int port) {
     channel
@@ -146,9 +149,11 @@ public final class Tls {
     if (settings.reloads() && files.haveChanged()) {
       try {
         context = Contexts.of(settings);
-        log.info("tls stores read anew {}", files);
+        log.info("Reloaded the TLS key store and trust store files={}", files);
       } catch (ConfigException e) {
-        log.error("tls stores changed and cannot be read, the old ones go on, {}", e.getMessage());
+        log.error(
+            "Failed to reload the changed TLS stores, continuing with the old ones: {}",
+            e.getMessage());
       }
     }
     return context;

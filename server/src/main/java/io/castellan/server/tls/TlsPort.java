@@ -4,23 +4,26 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the connections of a port speak: by TLS only, or plainly or by TLS as each likes. For any
- * thread.
+ * The TLS mode of a listening port: TLS only, or both TLS and plaintext (port unification).
+ * Thread-safe.
  */
 public final class TlsPort {
   private final Tls tls;
   private final @Nullable Runnable onPlain;
 
   /**
-   * @param plainToo whether a connection that does not begin with a handshake is served too
+   * Creates the port's TLS setup.
+   *
+   * @param plainToo whether plaintext connections are also accepted
    */
   public TlsPort(Tls tls, boolean plainToo) {
     this(tls, plainToo ? () -> {} : null);
   }
 
   /**
-   * @param onPlain told of each connection that does not begin with a handshake, on its event loop;
-   *     null when these are not served
+   * Creates the port's TLS setup with a callback for plaintext connections.
+   *
+   * @param onPlain called on the event loop for each plaintext connection; null to accept only TLS
    */
   public TlsPort(Tls tls, @Nullable Runnable onPlain) {
     this.tls = tls;
@@ -28,10 +31,10 @@ public final class TlsPort {
   }
 
   /**
-   * Puts what TLS needs at the end of a new connection's pipeline, which the handlers of plain text
-   * are to follow.
+   * Appends the TLS handlers to a new connection's pipeline. The protocol handlers must be added
+   * afterwards.
    *
-   * @param handshake told how it ends; never told of a plain connection
+   * @param handshake notified of the handshake's outcome; never called for a plaintext connection
    */
   public void prepare(Channel channel, Handshake handshake) {
     if (onPlain != null) {

@@ -1,13 +1,13 @@
 /**
- * TLS for any port and any connection: keys and trusted certificates from the files that stock
- * takes, whose names must match which certificate, and the handler that goes into a pipeline.
+ * TLS for listeners and outgoing connections: key stores and trust stores in the formats that
+ * Apache's servers accept, hostname verification, and the pipeline handlers.
  *
- * <p>A mistake in a key store is told at the start, in one line that names the key of the
- * configuration and the file. Stores that change while the server runs are read anew where the
- * configuration says so; one that cannot be read then is told of, and the old one goes on.
+ * <p>A key store problem is reported at startup, in one line that names the config key and the
+ * file. Stores that change at runtime are reloaded if the config says so; if a reload fails, the
+ * error is logged and the old store stays in use.
  *
- * <p>The JDK's engine does the work. Rejected: OpenSSL by netty-tcnative, which is faster for bulk
- * but would be the only library here that is not the same file on every machine.
+ * <p>The JDK's SSLEngine does the work. OpenSSL through netty-tcnative is faster for bulk data, but
+ * was rejected because it would be the only library that differs from machine to machine.
  */
 @NullMarked
 package io.castellan.server.tls;

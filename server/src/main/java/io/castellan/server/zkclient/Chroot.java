@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of the tree that a client sees as the whole.
+ * Translates paths between a client's chroot and the full tree.
  *
- * @param prefix stands before every path; empty, or starting but not ending with a slash
+ * @param prefix the chroot path; empty, or starting but not ending with a slash
  */
 record Chroot(String prefix) {
 
@@ -29,7 +29,7 @@ record Chroot(String prefix) {
     return absolute.length() == prefix.length() ? "/" : absolute.substring(prefix.length());
   }
 
-  /** The chroot's parents and itself, outermost first. */
+  /** Returns the chroot's ancestors and the chroot itself, outermost first. */
   List<String> prefixes() {
     List<String> prefixes = new ArrayList<>();
     for (int slash = prefix.indexOf('/', 1); slash > 0; slash = prefix.indexOf('/', slash + 1)) {
@@ -41,7 +41,7 @@ record Chroot(String prefix) {
     return prefixes;
   }
 
-  /** What a write is on the wire. */
+  /** Converts a write to its wire form, with an absolute path. */
   Multi.Part part(ZkWrite write) {
     String path = absolute(write.path());
     if (write instanceof ZkWrite.CreateNode create) {

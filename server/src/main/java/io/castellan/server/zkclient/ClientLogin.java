@@ -13,11 +13,13 @@ import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this process proves to ZooKeeper who it is, found where stock clients look: in the section
- * {@code Client} of the JAAS file.
+ * Finds this process's SASL login to ZooKeeper in the {@code Client} section of the JAAS file, as
+ * Apache's client does.
  */
 public final class ClientLogin {
-  /** The names that both sides hash with a password. */
+  /**
+   * The service name, which both sides include in the DIGEST-MD5 digest along with the server name.
+   */
   private static final String PROTOCOL = "zookeeper";
 
   private static final String SERVER_NAME = "zk-sasl-md5";
@@ -25,9 +27,9 @@ public final class ClientLogin {
   private ClientLogin() {}
 
   /**
-   * The login of this process; null where none is configured.
+   * Returns this process's login, or null if none is configured.
    *
-   * @throws ConfigException in one line that names the file
+   * @throws ConfigException with a one-line message that names the file
    */
   public static @Nullable SaslLogin find() {
     if (!Boolean.parseBoolean(System.getProperty("zookeeper.sasl.client", "true"))) {
@@ -52,7 +54,9 @@ public final class ClientLogin {
     String password = section.option("password");
     if (user == null || password == null) {
       throw new ConfigException(
-          "section " + section + " of the JAAS file (expected: username and password)");
+          "The JAAS section "
+              + section
+              + " cannot be used to log in to ZooKeeper. Set its username and password options");
     }
     return new JdkLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
   }

@@ -17,14 +17,17 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects to one server after the other until one answers. Owned by the session's event loop. */
+/**
+ * Tries the ZooKeeper servers in turn until one accepts a connection. Owned by the session's event
+ * loop.
+ */
 final class Dialer {
   private static final Logger log = LoggerFactory.getLogger(Dialer.class);
 
-  /** How long to wait when every server has been tried, as stock clients do. */
+  /** The pause after every server has been tried, as in Apache's client. */
   private static final int ROUND_PAUSE_MS = 1000;
 
-  /** A lost connection is usually lost by many clients at once: they shall not return at once. */
+  /** Jitter, because many clients usually lose their connections at the same time. */
   private static final int SPREAD_MS = 100;
 
   private static final int MIN_CONNECT_TIMEOUT_MS = 1000;
@@ -49,7 +52,7 @@ final class Dialer {
     this.maxReceivedBytes = settings.maxReceivedBytes();
   }
 
-  /** A session stands: the next loss is a first one. */
+  /** Resets the backoff after a session has been established. */
   void onConnected() {
     failuresInARow = 0;
   }
@@ -58,7 +61,7 @@ final class Dialer {
     stopped = true;
   }
 
-  /** Try the next server, after a pause that grows with the failures. */
+  /** Connects to the next server, after a backoff that depends on the number of failures. */
   void dial() {
     if (stopped) {
       return;
@@ -118,7 +121,7 @@ final class Dialer {
             (ChannelFuture connected) -> {
               if (!connected.isSuccess()) {
                 log.debug(
-                    "zookeeper connect failed server={} reason={}",
+                    "Failed to connect to ZooKeeper server={} reason={}",
                     address,
                     connected.cause().toString());
                 session.onDialFailed();

@@ -6,8 +6,8 @@ import io.castellan.zk.protocol.message.Multi;
 import io.castellan.zk.protocol.message.MultiResult;
 
 /**
- * Finds the error of a multi, which stands in its results and not in the reply's header: of the
- * parts of a multi that failed, those before the failing one carry 0, those after it
+ * Extracts the error of a multi, which is in its results rather than in the reply header. In a
+ * failed multi, the operations before the failing one report 0, and those after it
  * RUNTIME_INCONSISTENCY.
  */
 final class MultiOutcome {

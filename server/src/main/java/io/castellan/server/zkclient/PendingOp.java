@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One operation from its submission to its outcome. Owned by the session's event loop. */
+/** One ZooKeeper operation from submission to completion. Owned by the session's event loop. */
 final class PendingOp<T> {
   final OpCode type;
   final int generation;
@@ -20,7 +20,7 @@ final class PendingOp<T> {
   private final Executor executor;
   int xid;
 
-  /** The watch that the operation leaves when it succeeds (or finds nothing, for exists). */
+  /** The watch that the operation sets if it succeeds or, for exists, if the node is missing. */
   record Watch(WatchTable.Kind kind, String path) {}
 
   PendingOp(
@@ -40,7 +40,7 @@ final class PendingOp<T> {
     this.callback = callback;
   }
 
-  /** Read the answer's body. */
+  /** Decodes the response body. */
   ZkResult<T> read(JuteReader body) {
     return MultiOutcome.judge(reader.apply(body));
   }

@@ -23,17 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One session after another, each over one connection at a time. Owned by one event loop, that of
- * its connections too; {@link #submit}, {@link #close} and the volatile fields are for any thread.
+ * Manages the client's current ZooKeeper session and replaces it when it expires, over one
+ * connection at a time. Owned by one event loop, which also runs its connections; {@link #submit},
+ * {@link #close} and the volatile fields may be used from any thread.
  *
- * <p>Operations wait in {@code unsent} until there is a connection and room on it, then in {@code
- * sent} for their reply, which the server gives in the same order. When a connection breaks, those
- * in {@code sent} fail and those in {@code unsent} wait for the next, for as long as the session
- * can still be alive.
+ * <p>Operations wait in {@code unsent} until there is a connection with in-flight capacity, then in
+ * {@code sent} for their responses, which arrive in the same order. When a connection breaks, those
+ * in {@code sent} fail, and those in {@code unsent} wait for the next connection as long as the
+ * session can still be alive.
  *
- * <p>A generation counts sessions. The executor learns of an expiry later than this loop does; what
- * it submits in between carries the old generation and is refused, so that nothing which was meant
- * for the old session (an ephemeral node, say) happens in the new one.
+ * <p>Each session has a generation number. The executor learns of an expiry later than this loop
+ * does. Operations submitted in between carry the old generation and are rejected, so that nothing
+ * meant for the old session, such as an ephemeral node, is applied in the new one.
  */
 final class Session {
   private static final Logger log = LoggerFactory.getLogger(Session.class);
@@ -66,7 +67,7 @@ final class Session {
   private int timeoutMs;
   private int lastXid;
 
-  /** Whether no server knows the session, or a predecessor's. */
+  /** Whether neither this session nor a previous process's session still exists on the server. */
   private boolean forgotten;
 
   private long lastZxid;
@@ -93,7 +94,7 @@ final class Session {
     loop.execute(dialer::dial);
   }
 
-  /** Hand in an operation. From any thread. */
+  /** Submits an operation. May be called on any thread. */
   void submit(PendingOp<?> op) {
     submissions.offer(op);
     if (hopScheduled.compareAndSet(false, true)) {
@@ -108,7 +109,7 @@ final class Session {
     }
   }
 
-  /** The newest session that the executor has been told of. */
+  /** Returns the newest session generation that the executor has been notified of. */
   int knownGeneration() {
     return knownGeneration;
   }
@@ -118,9 +119,9 @@ final class Session {
   }
 
   /**
-   * End the session and wait until the server knows, at most a second.
+   * Closes the session and waits up to a second for the server's confirmation.
    *
-   * @return whether it does; else the session stands until it expires
+   * @return whether the server confirmed; otherwise the session remains until it expires
    */
   boolean close() {
     try {
@@ -130,7 +131,7 @@ final class Session {
       }
       loop.execute(this::end);
     } catch (RejectedExecutionException loopEnded) {
-      // nothing runs any more; the server will expire the session
+      // the event loop has shut down; the server will expire the session
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -162,7 +163,7 @@ final class Session {
     return full ? KeeperError.THROTTLED_OP : null;
   }
 
-  /** Send what waits, as far as the connection takes it, with one flush. */
+  /** Sends the waiting operations up to the in-flight limit, with one flush. */
   private void pump() {
     SessionConnection open = connection;
     if (open == null || !open.isEstablished()) {
@@ -189,7 +190,7 @@ final class Session {
     return lastXid;
   }
 
-  /** A channel is open: ask for the session. */
+  /** Sends the connect request on a newly opened channel. */
   void onOpen(SessionConnection opened) {
     if (finalError != null) {
       opened.close();
@@ -205,7 +206,7 @@ final class Session {
     opened.handshake(new Connect.Request(0, lastZxid, timeoutMs, sessionId, password, false));
   }
 
-  /** The server's answer to the handshake. */
+  /** Handles the server's connect response. */
   void onHandshake(SessionConnection from, Connect.Response response) {
     if (abandoned != null) {
       bury(from, response.timeoutMs() > 0);
@@ -228,13 +229,13 @@ final class Session {
     }
   }
 
-  /** The session stands, and the server knows who we are. */
+  /** Completes the connection setup once the session exists and authentication has succeeded. */
   private void establish(SessionConnection from, boolean fresh) {
     dialer.onConnected();
     known = true;
     from.establish(timeoutMs, settings.identities(), watches.requests(lastZxid));
     log.info(
-        "zookeeper session {} server={} session=0x{} timeoutMs={}",
+        "ZooKeeper session {} server={} session=0x{} timeoutMs={}",
         fresh ? "established" : "re-established",
         from.peer(),
         Long.toHexString(sessionId),
@@ -245,9 +246,8 @@ final class Session {
   }
 
   /**
-   * The server knows, or knows no more, the session that our predecessor left behind when it was
-   * killed. Its ephemeral nodes stand until the session ends, so it is ended now; then we connect
-   * again for a session of our own.
+   * Closes the session that a killed previous process left behind, if it is still alive, so that
+   * its ephemeral nodes are deleted now. The client then reconnects for its own session.
    */
   private void bury(SessionConnection from, boolean alive) {
     if (alive) {
@@ -260,12 +260,12 @@ final class Session {
   }
 
   /**
-   * The server's answer to our goodbye. Only this ends the predecessor's session for us: a
-   * connection that broke before it is dialled again, and asks again.
+   * Handles the response to closeSession. Only this response confirms that the previous process's
+   * session is closed; if the connection breaks first, the client reconnects and tries again.
    */
   void onGoodbye(SessionConnection from, ReplyHeader answer) {
     if (abandoned != null && answer.err() == KeeperError.OK.code()) {
-      log.info("zookeeper session of an earlier process is closed server={}", from.peer());
+      log.info("Closed the ZooKeeper session of a previous process server={}", from.peer());
       dialer.onConnected();
       abandoned = null;
     } else if (answer.err() == KeeperError.OK.code()) {
@@ -273,7 +273,7 @@ final class Session {
     }
   }
 
-  /** A reply or an event. */
+  /** Handles a response or a watch event. */
   void onFrame(SessionConnection from, ByteBuf frame) {
     JuteReader reader = new JuteReader(frame, settings.maxReceivedBytes());
     ReplyHeader header = ReplyHeader.read(reader);
@@ -292,7 +292,12 @@ final class Session {
   private void onReply(ReplyHeader header, JuteReader reader) {
     PendingOp<?> op = sent.peek();
     if (op == null || op.xid != header.xid()) {
-      throw new JuteException("xid: " + header.xid() + " (expected: " + headXid(op) + ")");
+      throw new JuteException(
+          "Received a response out of order, with xid "
+              + header.xid()
+              + " (expected "
+              + headXid(op)
+              + ")");
     }
     if (header.zxid() > 0) {
       lastZxid = header.zxid();
@@ -300,7 +305,7 @@ final class Session {
     complete(op, header.err(), reader);
   }
 
-  /** All replies that came together have been read: send what they have made room for. */
+  /** Sends more operations after a batch of responses has freed in-flight capacity. */
   void onReadComplete() {
     pump();
   }
@@ -312,7 +317,8 @@ final class Session {
   private <T> void complete(PendingOp<T> op, int err, JuteReader reader) {
     ZkResult<T> result;
     if (err == KeeperError.OK.code()) {
-      result = op.read(reader); // throws before the op leaves the queue: it fails with the rest
+      // if this throws, the op is still queued and fails with the rest
+      result = op.read(reader);
     } else {
       KeeperError known = KeeperError.fromCode(err);
       result = ZkResult.failed(known == null ? KeeperError.SYSTEM_ERROR : known);
@@ -339,7 +345,7 @@ final class Session {
     executor.execute(() -> listener.onEvent(type, path));
   }
 
-  /** A connection ended, for whatever reason. */
+  /** Handles a closed connection and reconnects unless the session is finished. */
   void onClosed(SessionConnection closed, String reason) {
     if (connection != closed) {
       return;
@@ -351,7 +357,7 @@ final class Session {
     }
     if (closed.isEstablished()) {
       lastConnectedNanos = System.nanoTime();
-      log.info("zookeeper connection lost server={} reason={}", closed.peer(), reason);
+      log.info("Lost the connection to ZooKeeper server={} reason={}", closed.peer(), reason);
       executor.execute(listener::onDisconnected);
     } else {
       onDialFailed();
@@ -360,7 +366,10 @@ final class Session {
     dialer.dial();
   }
 
-  /** No server could be reached, or the one that was reached did not give us the session. */
+  /**
+   * Handles a failed connection attempt. Waiting operations fail once the session timeout has
+   * passed.
+   */
   void onDialFailed() {
     long downMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastConnectedNanos);
     if (downMs > timeoutMs) {
@@ -370,7 +379,7 @@ final class Session {
 
   private void expire() {
     log.warn(
-        "zookeeper session expired server={} session=0x{}",
+        "ZooKeeper session expired server={} session=0x{}",
         servers.description(),
         Long.toHexString(sessionId));
     sessionId = 0;
@@ -390,8 +399,8 @@ final class Session {
   }
 
   /**
-   * A server does not know us. That is a mistake of ours if none ever did; else one of theirs,
-   * while their users change perhaps, and no reason to leave the cluster for good.
+   * Handles a failed SASL login. If no login ever succeeded, the config is wrong and the failure is
+   * final. Otherwise the server's users may be being changed, so the client reconnects.
    */
   void onLoginRefused(SessionConnection from) {
     if (known) {
@@ -402,7 +411,10 @@ final class Session {
   }
 
   private void refuseIdentity(SessionConnection from) {
-    log.error("zookeeper refused our identity server={}", from.peer());
+    log.error(
+        "ZooKeeper rejected this client's credentials. Check the Client section of the JAAS file"
+            + " server={}",
+        from.peer());
     finalError = KeeperError.AUTH_FAILED;
     failAll(sent, KeeperError.AUTH_FAILED);
     failAll(unsent, KeeperError.AUTH_FAILED);

@@ -26,18 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a session: its frames, its pings, and its judgement that the server is gone.
- * Owned by its event loop.
+ * One connection of a ZooKeeper session: framing, pings and the read timeout. Owned by its event
+ * loop.
  *
- * <p>As in stock clients, a third of the session timeout without a request brings a ping, and two
- * thirds without a word from the server end the connection, which leaves the last third to find
- * another server before the session expires.
+ * <p>As in Apache's client, a ping is sent after a third of the session timeout without a request,
+ * and the connection is closed after two thirds without any data from the server. That leaves the
+ * last third to reach another server before the session expires.
  */
 final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger log = LoggerFactory.getLogger(SessionConnection.class);
   private static final int MIN_TICK_MS = 10;
 
-  /** Nothing else is on its way during a login, so any number will do. */
+  /** No other request is in flight during a login, so any xid works. */
   private static final int LOGIN_XID = 0;
 
   private static final byte[] NOTHING = {};
@@ -70,7 +70,9 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
     return peer;
   }
 
-  /** Whether the server has given us the session, now or before the connection ended. */
+  /**
+   * Returns whether the session was established on this connection, even if it has since closed.
+   */
   boolean isEstablished() {
     return established;
   }
@@ -83,16 +85,16 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
     session.onOpen(this);
   }
 
-  /** Ask for a session. */
+  /** Sends the connect request. */
   void handshake(Connect.Request request) {
     writeFrame(request::write);
     flush();
   }
 
   /**
-   * Prove who we are, before anything else is asked; the server's refusal ends the session.
+   * Authenticates with SASL before any other request is sent. A failure is reported to the session.
    *
-   * @param done runs when that is proved
+   * @param done runs when authentication has succeeded
    */
   void login(SaslLogin login, Runnable done) {
     try {
@@ -105,7 +107,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  /** By which name or address the server is called. */
+  /** Returns the server's host name or address. */
   private String host() {
     return context != null && context.channel().remoteAddress() instanceof InetSocketAddress address
         ? address.getHostString()
@@ -122,7 +124,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
     ReplyHeader header = ReplyHeader.read(reader);
     try {
       if (header.err() != KeeperError.OK.code()) {
-        throw new SaslException("error " + header.err());
+        throw new SaslException("the server returned error " + header.err());
       }
       byte[] challenge = Sasl.Response.read(reader).token();
       byte[] next = under.isComplete() || challenge == null ? NOTHING : under.answer(challenge);
@@ -140,11 +142,11 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private void refused(SaslException e) {
-    log.error("login at zookeeper failed, {} server={}", e.getMessage(), peer);
+    log.error("SASL authentication with ZooKeeper failed: {} server={}", e.getMessage(), peer);
     session.onLoginRefused(this);
   }
 
-  /** The session is ours: show who we are, leave the old watches again, and keep it alive. */
+  /** Sends the auth packets, restores the watches and starts the ping timer. */
   void establish(
       int timeoutMs, List<ZkSettings.Identity> identities, List<SetWatches.Request> watches) {
     this.timeoutMs = timeoutMs;
@@ -167,9 +169,9 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * Write one request without flushing.
+   * Writes one request without flushing.
    *
-   * @return false when it is longer than a frame may be; nothing was written then
+   * @return false if it exceeds the maximum frame size, in which case nothing was written
    */
   boolean write(RequestHeader header, Consumer<JuteWriter> body) {
     return writeFrame(
@@ -191,7 +193,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  /** Close the session; the server closes the connection when it has. */
+  /** Sends closeSession. The server closes the connection after it responds. */
   void sayGoodbye(int xid) {
     leaving = true;
     goodbyeXid = xid;
@@ -200,7 +202,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   void close() {
-    reason = "closed by us";
+    reason = "closed by the client";
     open().close();
   }
 
@@ -208,7 +210,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   protected void channelRead0(ChannelHandlerContext active, ByteBuf frame) {
     lastHeardNanos = System.nanoTime();
     if (leaving) {
-      // After this reply the server closes the connection. Pings are answered before it.
+      // The server closes the connection after this response. Ping responses may arrive before it.
       ReplyHeader answer = ReplyHeader.read(new JuteReader(frame));
       if (answer.xid() == goodbyeXid) {
         session.onGoodbye(this, answer);
@@ -258,8 +260,8 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * A tick that comes late was kept waiting by this process or its machine, and so was what the
-   * server may have answered: that is read first, and judged at the next tick.
+   * Sends a ping or times out the connection. A late tick means that this process was paused and a
+   * response may be waiting unread, so the timeout check is left to the next tick.
    */
   private void tick() {
     long now = System.nanoTime();
@@ -275,7 +277,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private void onSilence() {
     long silentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastHeardNanos);
-    reason = "no answer for " + silentMs + " ms";
+    reason = "no response for " + silentMs + " ms";
     open().close();
   }
 
@@ -287,7 +289,7 @@ final class SessionConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private ChannelHandlerContext open() {
     if (context == null) {
-      throw new IllegalStateException("zookeeper connection: not open (expected: active)");
+      throw new IllegalStateException("The ZooKeeper connection is not open");
     }
     return context;
   }

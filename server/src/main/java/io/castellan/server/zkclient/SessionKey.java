@@ -5,19 +5,19 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What proves that a session is ours: who has it may take the session up again, or close it.
+ * The id and password with which a ZooKeeper session can be resumed or closed.
  *
- * @param sessionId the session
- * @param password what the server gave for it
+ * @param sessionId the session id
+ * @param password the password that the server issued for it
  */
 public record SessionKey(long sessionId, byte[] password) {
 
-  /** One line: id and password, in hexadecimal. */
+  /** Returns the id and password in hexadecimal, on one line. */
   public String toLine() {
     return HexFormat.of().toHexDigits(sessionId) + " " + HexFormat.of().formatHex(password);
   }
 
-  /** Reads such a line; null when it is none. */
+  /** Parses the format of {@link #toLine}, or returns null if the line is malformed. */
   public static @Nullable SessionKey fromLine(String line) {
     String[] parts = line.strip().split(" ", -1);
     if (parts.length != 2 || parts[1].length() != 2 * Connect.PASSWORD_BYTES) {

@@ -2,32 +2,36 @@ package io.castellan.server.zkclient;
 
 import io.castellan.zk.protocol.EventType;
 
-/** What a client tells of its session, on its executor. */
+/**
+ * Receives a {@link ZkClient}'s session state changes and watch events, on the client's executor.
+ */
 public interface SessionListener {
 
   /**
-   * A connection has been made, for a new session or an old one; watches of an old one stand again.
+   * Called when a new or existing session is connected. An existing session's watches have been
+   * restored.
    *
-   * @param session the session
+   * @param session the session's id and password
    */
   void onConnected(SessionKey session);
 
-  /** The connection broke; the client looks for another. */
+  /** Called when the connection is lost. The client reconnects automatically. */
   void onDisconnected();
 
   /**
-   * The session is gone, and with it its ephemeral nodes and its watches. The client asks for a new
-   * one by itself. Nothing that was submitted before this call runs in the new session.
+   * Called when the session has expired, along with its ephemeral nodes and watches. The client
+   * creates a new session automatically. Nothing submitted before this call runs in the new
+   * session.
    */
   void onExpired();
 
-  /** The server refused an identity. Final: every operation fails from here on. */
+  /** Called when the server rejects the credentials. This is final: all later operations fail. */
   void onAuthFailed();
 
   /**
-   * A watch fired; it is used up.
+   * Called when a one-time watch fires.
    *
-   * @param path without the chroot
+   * @param path the path without the chroot
    */
   void onEvent(EventType type, String path);
 }

@@ -8,23 +8,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The watches that stand at the server, so that they can be left again on the next connection.
- * Paths include the chroot. Owned by the session's event loop.
+ * Tracks the watches that are set on the server, so that they can be restored on the next
+ * connection. Paths include the chroot. Owned by the session's event loop.
  */
 final class WatchTable {
-  /** The three kinds that setWatches tells apart. */
+  /** The three watch kinds that setWatches distinguishes. */
   enum Kind {
-    /** The node was read. */
+    /** Set by getData. */
     DATA,
-    /** The node was looked for; where it stands depends on whether it was found. */
+    /** Set by exists. It is restored as a data watch if the node was found. */
     EXISTS,
-    /** The node's children were listed. */
+    /** Set by getChildren. */
     CHILD
   }
 
   /**
-   * Paths of one setWatches request, in chars: it must fit into the server's frame beside nothing
-   * else, and stock clients split at the same size (ZOOKEEPER-706).
+   * The maximum total path length of one setWatches request, so that it fits into the server's
+   * frame limit. Apache's client splits at the same size (ZOOKEEPER-706).
    */
   private static final int MAX_CHARS_PER_REQUEST = 128 * 1024;
 
@@ -40,7 +40,7 @@ final class WatchTable {
     }
   }
 
-  /** A watch has fired: forget what it used up. */
+  /** Removes the watches that an event has triggered. */
   void onEvent(EventType type, String path) {
     switch (type) {
       case NODE_CREATED, NODE_DATA_CHANGED -> {
@@ -63,7 +63,10 @@ final class WatchTable {
     child.clear();
   }
 
-  /** The requests that leave every watch again and ask for what was missed since a zxid. */
+  /**
+   * Returns the setWatches requests that restore all watches and trigger the events missed since a
+   * zxid.
+   */
   List<SetWatches.Request> requests(long lastZxid) {
     List<SetWatches.Request> requests = new ArrayList<>();
     Batch batch = new Batch(lastZxid, requests);

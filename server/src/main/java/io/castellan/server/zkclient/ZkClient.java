@@ -28,11 +28,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ZooKeeper client: submits operations, from any thread, to one session.
+ * An asynchronous ZooKeeper client. Any thread may submit operations to its session.
  *
- * <p>Every callback and every call of the listener runs on the executor that was given, in the
- * order in which the server answered. Paths are absolute and without the chroot, in both
- * directions. See {@link ZkResult} for how an operation can end.
+ * <p>All callbacks and listener calls run on the given executor, in the order of the server's
+ * responses. Paths in requests and responses are relative to the chroot. See {@link ZkResult} for
+ * the possible results.
  */
 public final class ZkClient implements AutoCloseable {
   private final Session session;
@@ -46,10 +46,10 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /**
-   * Start a client; it connects in the background, and goes on trying for ever.
+   * Starts a client, which connects in the background and retries indefinitely.
    *
-   * @param executor runs one task after another: a lane
-   * @param listener told of the session
+   * @param executor a serial executor, normally a lane
+   * @param listener receives session state changes and watch events
    */
   public static ZkClient start(
       ZkServers servers, ZkSettings settings, Executor executor, SessionListener listener) {
@@ -59,7 +59,7 @@ public final class ZkClient implements AutoCloseable {
     return new ZkClient(session, executor, chroot);
   }
 
-  /** Create a node; the answer holds its path, with the number of a sequential one. */
+  /** Creates a node. The response has its path, including the suffix of a sequential node. */
   public void create(
       String path,
       byte @Nullable [] data,
@@ -70,24 +70,24 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /**
-   * Create the chroot and its parents where they are missing; ends with {@code OK} when the chroot
-   * is there.
+   * Creates the chroot and any missing ancestors. The result is {@code OK} if the chroot exists
+   * afterwards.
    */
   public void createChroot(List<Acl> acl, Consumer<KeeperError> callback) {
     createChroot(chroot.prefixes(), acl, callback);
   }
 
   /**
-   * Delete a node.
+   * Deletes a node.
    *
-   * @param version the version that it must have, or -1 for any
+   * @param version the expected version, or -1 for any
    */
   public void delete(String path, int version, Consumer<ZkResult<Delete.Response>> callback) {
     Delete.Request request = new Delete.Request(chroot.absolute(path), version);
     submit(OpCode.DELETE, request::write, nothing -> new Delete.Response(), null, callback);
   }
 
-  /** Look whether a node exists, and leave a watch on it or on its creation. */
+  /** Checks whether a node exists, and optionally sets a watch on it or on its creation. */
   public void exists(String path, boolean watch, Consumer<ZkResult<Exists.Response>> callback) {
     Exists.Request request = new Exists.Request(chroot.absolute(path), watch);
     submit(
@@ -98,7 +98,7 @@ public final class ZkClient implements AutoCloseable {
         callback);
   }
 
-  /** Read a node, and leave a watch on it if it exists. */
+  /** Reads a node, and optionally sets a watch if it exists. */
   public void getData(String path, boolean watch, Consumer<ZkResult<GetData.Response>> callback) {
     GetData.Request request = new GetData.Request(chroot.absolute(path), watch);
     submit(
@@ -110,10 +110,10 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /**
-   * Read many nodes with one request, which servers know since 3.6. Those before it answer {@code
-   * UNIMPLEMENTED} and close the connection.
+   * Reads many nodes with one multiRead request, which needs ZooKeeper 3.6 or later. Older servers
+   * respond with {@code UNIMPLEMENTED} and close the connection.
    *
-   * @param callback takes an outcome for each path, in their order
+   * @param callback receives one result per path, in order
    */
   public void getData(
       List<String> paths, Consumer<ZkResult<List<ZkResult<GetData.Response>>>> callback) {
@@ -140,9 +140,9 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /**
-   * Replace a node's data.
+   * Sets a node's data.
    *
-   * @param version the version that it must have, or -1 for any
+   * @param version the expected version, or -1 for any
    */
   public void setData(
       String path,
@@ -153,7 +153,10 @@ public final class ZkClient implements AutoCloseable {
     submit(OpCode.SET_DATA, request::write, SetData.Response::read, null, callback);
   }
 
-  /** List a node's children, in no order, and leave a watch on the list if the node exists. */
+  /**
+   * Lists a node's children in no particular order, and optionally sets a child watch if the node
+   * exists.
+   */
   public void getChildren(
       String path, boolean watch, Consumer<ZkResult<GetChildren.Response>> callback) {
     GetChildren.Request request = new GetChildren.Request(chroot.absolute(path), watch);
@@ -165,16 +168,16 @@ public final class ZkClient implements AutoCloseable {
         callback);
   }
 
-  /** Read a node's access control list. */
+  /** Reads a node's ACL. */
   public void getAcl(String path, Consumer<ZkResult<GetAcl.Response>> callback) {
     GetAcl.Request request = new GetAcl.Request(chroot.absolute(path));
     submit(OpCode.GET_ACL, request::write, GetAcl.Response::read, null, callback);
   }
 
   /**
-   * Replace a node's access control list.
+   * Sets a node's ACL.
    *
-   * @param version the aversion that it must have, or -1 for any
+   * @param version the expected ACL version, or -1 for any
    */
   public void setAcl(
       String path, List<Acl> acl, int version, Consumer<ZkResult<SetAcl.Response>> callback) {
@@ -182,35 +185,35 @@ public final class ZkClient implements AutoCloseable {
     submit(OpCode.SET_ACL, request::write, SetAcl.Response::read, null, callback);
   }
 
-  /** Carry out several writes together or none of them. */
+  /** Applies several writes atomically. */
   public void multi(List<ZkWrite> writes, Consumer<ZkResult<Multi.Response>> callback) {
     Multi.Request request = new Multi.Request(writes.stream().map(chroot::part).toList());
     submit(OpCode.MULTI, request::write, chroot::multi, null, callback);
   }
 
-  /** Wait until the server that this client talks to has applied what the leader had committed. */
+  /** Completes when the connected server has applied everything that the leader had committed. */
   public void sync(String path, Consumer<ZkResult<Sync.Response>> callback) {
     Sync.Request request = new Sync.Request(chroot.absolute(path));
     submit(OpCode.SYNC, request::write, Sync.Response::read, null, callback);
   }
 
-  /** The session's id now, or 0 while there is none. */
+  /** Returns the current session id, or 0 if there is no session. */
   public long sessionId() {
     return session.sessionId();
   }
 
   /**
-   * Close the session, so that its ephemeral nodes go at once, and wait for the server's answer, at
-   * most a second. Not on the client's event loop.
+   * Closes the session, which deletes its ephemeral nodes, and waits up to a second for the
+   * response. Must not be called on the client's event loop.
    *
-   * @return whether it has answered; else the session, and its ephemeral nodes, stand until it
-   *     expires
+   * @return whether the server responded; otherwise the session and its ephemeral nodes remain
+   *     until it expires
    */
   public boolean end() {
     return session.close();
   }
 
-  /** The same as {@link #end}, where it does not matter whether the server knows. */
+  /** Calls {@link #end} and ignores whether the server confirmed. */
   @Override
   public void close() {
     end();

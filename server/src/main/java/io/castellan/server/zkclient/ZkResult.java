@@ -4,30 +4,30 @@ import io.castellan.zk.protocol.KeeperError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an operation ended.
+ * The result of a ZooKeeper operation.
  *
- * @param error {@link KeeperError#OK}, what the server answered, or one of {@code CONNECTION_LOSS}
- *     (sent, outcome unknown), {@code SESSION_EXPIRED}, {@code AUTH_FAILED}, {@code THROTTLED_OP}
- *     (too many outstanding, not sent), {@code MARSHALLING_ERROR} (too long, not sent). For a
- *     multi: that of the part that failed
- * @param value what the server answered; null unless the error is OK, or for a multi that failed,
- *     whose results it holds
+ * @param error {@link KeeperError#OK}, the server's error, or one of {@code CONNECTION_LOSS} (sent,
+ *     outcome unknown), {@code SESSION_EXPIRED}, {@code AUTH_FAILED}, {@code THROTTLED_OP} (too
+ *     many outstanding, not sent) and {@code MARSHALLING_ERROR} (too large, not sent). For a multi,
+ *     the error of the operation that failed
+ * @param value the response; null after an error, except for a failed multi, whose results it holds
  */
 public record ZkResult<T>(KeeperError error, @Nullable T value) {
 
-  /** Whether the operation was carried out. */
+  /** Returns whether the operation succeeded. */
   public boolean isOk() {
     return error == KeeperError.OK;
   }
 
   /**
-   * The answer.
+   * Returns the response.
    *
-   * @throws IllegalStateException when there is none
+   * @throws IllegalStateException if there is none
    */
   public T get() {
     if (value == null) {
-      throw new IllegalStateException("zookeeper result: " + error + " (expected: OK)");
+      throw new IllegalStateException(
+          "The ZooKeeper operation failed with " + error + " and has no response");
     }
     return value;
   }

@@ -13,13 +13,13 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * How a client reaches its servers.
+ * The addresses of a client's ZooKeeper servers and the transport that reaches them.
  *
- * @param eventLoops the loops that may carry the connection; the client uses one of them
- * @param channel what a connection is made of; must go with the loops
- * @param addresses where to connect, tried in turn
- * @param description for log lines
- * @param security what stands first in the pipeline of every connection over TCP
+ * @param eventLoops the event loops, of which the client uses one
+ * @param channel the channel class, which must match the event loops
+ * @param addresses the servers, tried in turn
+ * @param description the servers as text, for log lines
+ * @param security installs the first handlers of every TCP connection
  */
 public record ZkServers(
     EventLoopGroup eventLoops,
@@ -28,14 +28,14 @@ public record ZkServers(
     String description,
     ChannelSecurity security) {
 
-  /** Copies the list. */
+  /** Makes a defensive copy of the addresses. */
   public ZkServers {
     addresses = List.copyOf(addresses);
   }
 
   /**
-   * Servers over TCP. Their order is shuffled, so that the clients of an ensemble spread over it;
-   * names that are not resolved yet are resolved anew for every connection.
+   * Returns TCP endpoints in random order, so that clients spread over the ensemble. Unresolved
+   * names are resolved again for every connection.
    */
   public static ZkServers tcp(Transport transport, List<InetSocketAddress> servers) {
     List<SocketAddress> addresses = new ArrayList<>(servers);
@@ -54,10 +54,10 @@ public record ZkServers(
   }
 
   /**
-   * The server of this process.
+   * Returns the endpoint of the server in this process.
    *
-   * @param eventLoops loops with Netty's local I/O
-   * @param address what the server is bound to
+   * @param eventLoops event loops for Netty's local transport
+   * @param address the server's local address
    */
   public static ZkServers inProcess(EventLoopGroup eventLoops, LocalAddress address) {
     return new ZkServers(

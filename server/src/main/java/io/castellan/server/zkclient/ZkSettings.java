@@ -5,19 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client behaves.
+ * The config of a {@link ZkClient}.
  *
- * @param chroot stands before every path; empty for none
- * @param sessionTimeoutMs the session timeout asked for; the server may change it
- * @param identities what to authenticate with on every connection
- * @param maxInFlight how many operations may be on the wire unanswered; more wait their turn
- * @param maxOutstanding how many may be unanswered or wait; more are refused
- * @param maxSentBytes the longest message to a server, which closes the connection upon a longer
- *     one: whoever sent it would send it again, for ever
- * @param maxReceivedBytes the longest message from a server
- * @param abandoned a session of this process's predecessor, to be closed before a new one is
- *     opened; null for none
- * @param login proves on every connection who we are, before anything is asked; null for none
+ * @param chroot the prefix of every path; empty for none
+ * @param sessionTimeoutMs the requested session timeout, which the server may adjust
+ * @param identities the auth info to send on every connection
+ * @param maxInFlight the maximum number of operations in flight; further ones wait
+ * @param maxOutstanding the maximum number of operations in flight or waiting; further ones are
+ *     rejected
+ * @param maxSentBytes the maximum request size. A server closes the connection on a larger request,
+ *     which the caller would then retry forever
+ * @param maxReceivedBytes the maximum response size
+ * @param abandoned a previous process's session, to be closed before a new one is opened; null for
+ *     none
+ * @param login the SASL login to perform on every connection before any request; null for none
  */
 public record ZkSettings(
     String chroot,
@@ -30,23 +31,25 @@ public record ZkSettings(
     @Nullable SessionKey abandoned,
     @Nullable SaslLogin login) {
 
-  /** What stock servers take at most unless {@code jute.maxbuffer} says otherwise. */
+  /** The default {@code jute.maxbuffer} of Apache's server. */
   public static final int DEFAULT_MAX_SENT_BYTES = 0xfffff;
 
-  /** What stock clients read at most unless {@code jute.maxbuffer} says otherwise. */
+  /**
+   * The default response size limit if {@code jute.maxbuffer} is not set, as in Apache's client.
+   */
   private static final int DEFAULT_MAX_RECEIVED_BYTES = 4 * 1024 * 1024;
 
-  /** What stock brokers send at most: {@code zookeeper.max.in.flight.requests}. */
+  /** Apache Kafka's default for {@code zookeeper.max.in.flight.requests}. */
   public static final int DEFAULT_MAX_IN_FLIGHT = 10;
 
   private static final int DEFAULT_MAX_OUTSTANDING = 1 << 16;
 
-  /** Copies the list. */
+  /** Makes a defensive copy of the identities. */
   public ZkSettings {
     identities = List.copyOf(identities);
   }
 
-  /** Settings with the defaults for all that is not named here. */
+  /** Creates a config with defaults for everything else. */
   public ZkSettings(String chroot, int sessionTimeoutMs) {
     this(
         chroot,
@@ -60,7 +63,7 @@ public record ZkSettings(
         null);
   }
 
-  /** The same, with another window of operations on the wire. */
+  /** Returns a copy with another in-flight limit. */
   public ZkSettings withMaxInFlight(int operations) {
     return new ZkSettings(
         chroot,
@@ -74,7 +77,7 @@ public record ZkSettings(
         login);
   }
 
-  /** The same, with identities to show. */
+  /** Returns a copy with the given auth info. */
   public ZkSettings withIdentities(List<Identity> shown) {
     return new ZkSettings(
         chroot,
@@ -88,7 +91,7 @@ public record ZkSettings(
         login);
   }
 
-  /** The same, with a session to close first. */
+  /** Returns a copy that first closes a previous process's session. */
   public ZkSettings withAbandoned(@Nullable SessionKey session) {
     return new ZkSettings(
         chroot,
@@ -102,7 +105,7 @@ public record ZkSettings(
         login);
   }
 
-  /** The same, with a login. */
+  /** Returns a copy with the given SASL login. */
   public ZkSettings withLogin(@Nullable SaslLogin other) {
     return new ZkSettings(
         chroot,
@@ -117,10 +120,10 @@ public record ZkSettings(
   }
 
   /**
-   * What an auth packet carries.
+   * The contents of an auth packet.
    *
-   * @param scheme such as {@code digest}
-   * @param credentials in the scheme's own form, such as {@code user:password}
+   * @param scheme the scheme, such as {@code digest}
+   * @param credentials the credentials in the scheme's format, such as {@code user:password}
    */
   public record Identity(String scheme, byte[] credentials) {}
 }

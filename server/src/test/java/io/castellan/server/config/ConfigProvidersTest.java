@@ -90,9 +90,7 @@ class ConfigProvidersTest {
     assertTrue(refusal(entries).startsWith("k: ${file:/no/such/file:a}: cannot be read: "));
     entries.put("config.providers", "vault");
     entries.put("k", "${vault:a}");
-    assertTrue(
-        refusal(entries)
-            .startsWith("config.providers.vault.class: an empty class name is not supported"));
+    assertTrue(refusal(entries).startsWith("config.providers.vault.class: not set. "));
     entries.put("config.providers.vault.class", "org.example.Vault");
     assertTrue(
         refusal(entries)

@@ -24,7 +24,7 @@ class DerivedStoreTest {
   }
 
   @Test
-  void keepsWhatWasCommittedAndForgetsWhatWasNot() {
+  void keepsCommittedChangesAndDropsUncommittedOnes() {
     Path file = directory.resolve("store");
     try (DerivedStore store = DerivedStores.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));
@@ -42,7 +42,7 @@ class DerivedStoreTest {
   }
 
   @Test
-  void listsAndClearsOneMapAlone() {
+  void forEachAndClearAffectOnlyOneMap() {
     try (DerivedStore store = DerivedStores.open(directory.resolve("store"))) {
       store.map("m").put(bytes("a"), bytes("1"));
       store.map("m").put(bytes("b"), bytes("2"));
@@ -57,7 +57,7 @@ class DerivedStoreTest {
   }
 
   @Test
-  void startsAnewWhenTheFileIsDamaged() throws IOException {
+  void recreatesCorruptStore() throws IOException {
     Path file = directory.resolve("store");
     Files.write(file, bytes("this is no store ".repeat(1000)));
     try (DerivedStore store = DerivedStores.open(file)) {
@@ -70,7 +70,7 @@ class DerivedStoreTest {
   }
 
   @Test
-  void startsAnewWhenTheFileIsCutShort() throws IOException {
+  void recreatesTruncatedStore() throws IOException {
     Path file = directory.resolve("store");
     try (DerivedStore store = DerivedStores.open(file)) {
       for (int i = 0; i < 10_000; i++) {
@@ -85,13 +85,13 @@ class DerivedStoreTest {
     }
   }
 
-  /** Else a checkpoint's new offset might stand beside old values. */
+  /** Otherwise a new checkpoint offset could be combined with old values. */
   @Test
-  void startsAnewWhenACommitWasCutShort() throws IOException {
+  void recreatesStoreAfterInterruptedCommit() throws IOException {
     Path file = directory.resolve("store");
     byte[] before = commit(file, "1");
     byte[] after = commit(file, "2");
-    // As a kill in the middle of the second commit leaves it.
+    // Simulates a kill in the middle of the second commit.
     System.arraycopy(before, before.length / 2, after, before.length / 2, before.length / 2);
     Files.write(file, after);
     Files.delete(directory.resolve("store" + MapDbStore.WHOLE));
@@ -101,11 +101,11 @@ class DerivedStoreTest {
   }
 
   @Test
-  void isNotWholeWhileACommitIsUnderWay() {
+  void commitMarkerIsAbsentAfterFailedCommit() {
     Path file = directory.resolve("store");
     try (DerivedStore store = DerivedStores.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));
-      Thread.currentThread().interrupt(); // which closes the file under it
+      Thread.currentThread().interrupt(); // closes the store's file channel
       assertThrows(RuntimeException.class, store::commit);
     } finally {
       assertTrue(Thread.interrupted());
@@ -124,7 +124,7 @@ class DerivedStoreTest {
   }
 
   @Test
-  void saysWhereNoStoreCanBeMade() {
+  void errorNamesMissingDirectory() {
     Path file = directory.resolve("missing").resolve("store");
     UncheckedIOException e =
         assertThrows(UncheckedIOException.class, () -> DerivedStores.open(file));

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a target with the checks that all targets share: allocation is bounded, and no bug is hidden
- * by a catch-all that only logs it. Log output is suppressed meanwhile.
+ * Runs a fuzz target with the checks that all targets share: allocation is bounded, and no bug is
+ * hidden by a catch-all that only logs it. Log output is suppressed during the run.
  */
 final class FuzzRun implements AutoCloseable {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -35,7 +35,9 @@ final class FuzzRun implements AutoCloseable {
   private long allocatedBytes;
 
   /**
-   * @param overheadPerByte what instrumentation may allocate for each byte of an input
+   * Starts a run.
+   *
+   * @param overheadPerByte the bytes that instrumentation may allocate per input byte
    */
   FuzzRun(FuzzTarget target, Path directory, long overheadPerByte) {
     this.overheadPerByte = overheadPerByte;

@@ -30,10 +30,13 @@ public interface FuzzTarget {
    */
   boolean fuzz(byte[] input, Path directory) throws Exception;
 
-  /** The number of mutated inputs in the JUnit run. */
+  /** Returns the number of mutated inputs in the JUnit run. */
   int mutations();
 
-  /** The most heap that {@link #fuzz} may allocate for an input, garbage and checks included. */
+  /**
+   * Returns the maximum heap that {@link #fuzz} may allocate for an input, including garbage and
+   * checks.
+   */
   default long allocationLimitBytes(int inputBytes) {
     return (4L << 20) + 1024L * inputBytes;
   }

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** A fixed series of mutations of seeds: {@link Random} gives the same numbers on every JDK. */
+/**
+ * Generates a reproducible series of mutations of the seeds. {@link Random} yields the same numbers
+ * on every JDK.
+ */
 final class Mutator {
   private static final int[] BOUNDARIES = {
     0, 1, -1, -2, 127, 128, 0x7fff, 0x8000, 1 << 26, Integer.MAX_VALUE, Integer.MIN_VALUE

@@ -1,6 +1,4 @@
-/**
- * The harness of the fuzz tests. The targets are the {@code *FuzzTest} classes beside each parser.
- */
+/** The fuzz test harness. The targets are the {@code *FuzzTest} classes next to each parser. */
 @NullMarked
 package io.castellan.server.fuzz;
 

@@ -41,10 +41,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The dependency rules between packages.
+ * Enforces the dependency rules between packages.
  *
- * <p>A rule must not pass because it matches nothing. Every package that a rule names has to exist,
- * and every rule comes with a violating class that it has to reject.
+ * <p>A rule must not pass merely because it matches nothing. Every package that a rule names must
+ * exist, and every rule comes with a violating class that it must reject.
  */
 class ArchitectureTest {
   private static final String ROOT = "io.castellan.";
@@ -55,7 +55,9 @@ class ArchitectureTest {
           .importPackages("io.castellan");
 
   /**
-   * @param violation classes that break the rule, each as its package and its body
+   * An architecture rule and an example that violates it.
+   *
+   * @param violation the classes that break the rule, each given as its package and body
    */
   record Rule(String reason, ArchRule check, List<Example> violation) {
     Rule(String reason, ArchRule check, String examplePackage, String exampleBody) {
@@ -73,13 +75,13 @@ class ArchitectureTest {
 
   @ParameterizedTest
   @MethodSource("rules")
-  void productionCodeFollowsTheRule(Rule rule) {
+  void productionCodeFollowsRule(Rule rule) {
     rule.check().because(rule.reason()).check(PRODUCTION);
   }
 
   @ParameterizedTest
   @MethodSource("rules")
-  void ruleRejectsAViolation(Rule rule, @TempDir Path directory) throws IOException {
+  void ruleRejectsViolation(Rule rule, @TempDir Path directory) throws IOException {
     assertTrue(rule.check().evaluate(compile(rule.violation(), directory)).hasViolation());
   }
 
@@ -111,8 +113,8 @@ class ArchitectureTest {
             "io.netty.channel.Channel channel;"),
         forbid("the protocol modules are independent", "zk.protocol", "kafka.protocol"),
         forbid("the protocol modules are independent", "kafka.protocol", "zk.protocol"),
-        forbid("the ZooKeeper server serves any broker", "server.zk", "server.kafka"),
-        forbid("the broker runs on any ZooKeeper", "server.kafka", "server.zk"),
+        forbid("the ZooKeeper server is independent of the broker", "server.zk", "server.kafka"),
+        forbid("the broker works with any ZooKeeper server", "server.kafka", "server.zk"),
         new Rule(
             "the packages that both servers share depend on neither",
             noClasses()
@@ -132,7 +134,10 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(in("server.zk", "server.kafka")),
             dependency("server.net", "server.kafka")),
-        forbid("a log knows files, not replicas", "server.kafka.log", "server.kafka.partition"),
+        forbid(
+            "the log layer is independent of replication",
+            "server.kafka.log",
+            "server.kafka.partition"),
         new Rule(
             "a log belongs to its storage lane, so handlers on event loops read its LogView",
             noClasses()
@@ -174,7 +179,7 @@ class ArchitectureTest {
             "org.mapdb.DB store;"));
   }
 
-  /** Cores are pure state machines, which is what makes the seeded simulations repeatable. */
+  /** The core packages are pure state machines, which makes the seeded simulations repeatable. */
   private static List<Rule> cores() {
     DescribedPredicate<JavaClass> cores =
         in(
@@ -196,7 +201,7 @@ class ArchitectureTest {
                     || type.isAssignableTo(UncheckedIOException.class));
     return List.of(
         new Rule(
-            "cores do no I/O and use no executors",
+            "core state machines do no I/O and use no executors",
             noClasses()
                 .that(cores)
                 .should()
@@ -212,7 +217,7 @@ class ArchitectureTest {
             "server.zk.tree",
             "java.nio.file.Path file;"),
         new Rule(
-            "cores have no thread, clock or random generator of their own",
+            "core state machines have no thread, clock or random generator of their own",
             noClasses()
                 .that(cores)
                 .should()
@@ -221,7 +226,7 @@ class ArchitectureTest {
             "server.kafka.group",
             "java.util.Random random;"),
         new Rule(
-            "cores receive time and randomness as arguments",
+            "core state machines receive time and randomness as arguments",
             noClasses()
                 .that(cores)
                 .should()
@@ -252,7 +257,7 @@ class ArchitectureTest {
             "server.kafka.log",
             "Object thread = new Thread(null, null, \"name\");"),
         new Rule(
-            "only lanes and event loops are thread pools",
+            "only lanes and event loops use thread pools",
             noClasses()
                 .that(others)
                 .should()
@@ -265,7 +270,7 @@ class ArchitectureTest {
             "server.kafka.log",
             "Object pool = java.util.concurrent.Executors.newCachedThreadPool();"),
         new Rule(
-            "owners exchange messages instead of sharing locks",
+            "threads exchange messages instead of sharing locks",
             noClasses()
                 .that(others)
                 .should()

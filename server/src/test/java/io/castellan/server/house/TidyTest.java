@@ -55,7 +55,7 @@ class TidyTest {
   }
 
   @Test
-  void nothingIsLeftOver() {
+  void hasNoLeftoverMarkersDisabledTestsOrSleeps() {
     Pattern leftover =
         Pattern.compile(
             "\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b|@Dis" + "abled|Thread\\.sl" + "eep\\(");
@@ -64,7 +64,7 @@ class TidyTest {
   }
 
   @Test
-  void onlyTheCommandLinePrints() {
+  void onlyCommandLineCodePrintsToConsole() {
     Pattern print = Pattern.compile("System\\.(out|err)\\b|\\.printStackTrace\\(\\)");
 
     assertEquals(
@@ -79,14 +79,14 @@ class TidyTest {
   }
 
   @Test
-  void nothingNamesTheWorkplace() {
+  void hasNoMachineSpecificPaths() {
     Pattern place = Pattern.compile("/wo" + "rk/|\\.\\./sha" + "red/|/ro" + "ot/|bri" + "ef\\.md");
 
     assertEquals(List.of(), linesWith(place, file -> true));
   }
 
   @Test
-  void everyPackageSaysWhatItIs() {
+  void everyPackageHasDocumentedPackageInfo() {
     Set<Path> untold = new TreeSet<>();
     for (Path file : files()) {
       Path sibling = file.resolveSibling("package-info.java");
@@ -100,7 +100,7 @@ class TidyTest {
   }
 
   @Test
-  void linesEndAsOnUnix() {
+  void filesHaveUnixLineEndings() {
     assertEquals(
         List.of(),
         files().stream()
@@ -110,8 +110,8 @@ class TidyTest {
   }
 
   @Test
-  void findsTheTreeThatItReads() {
-    assertTrue(files().stream().anyMatch(file -> file.endsWith("house/TidyTest.java")));
+  void scanFindsSourceFilesAndScripts() {
+    assertTrue(files().stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
     assertTrue(files().stream().anyMatch(file -> file.endsWith("bin/castellan")));
   }
 
@@ -134,7 +134,7 @@ class TidyTest {
     return file.toString().contains("/src/main/java/");
   }
 
-  /** Every text file that is ours; build output and hidden directories of tools are not. */
+  /** Returns the project's text files, excluding build output and hidden tool directories. */
   private static List<Path> files() {
     List<Path> files = new ArrayList<>();
     try {

@@ -1,5 +1,5 @@
 /**
- * The rules that hold for the whole house: who may import whom, and what a tidy tree looks like.
+ * Project-wide checks: the dependency rules between packages, and the hygiene of the source tree.
  */
 @NullMarked
 package io.castellan.server.house;

@@ -26,7 +26,7 @@ class LaneTest {
   }
 
   @Test
-  void runsTasksInOrderAndHooksOnceAfterThem() {
+  void runsTasksInOrderThenHooksOnce() {
     Lane lane = lane(8);
     List<String> ran = new ArrayList<>();
     lane.onDrained(() -> ran.add("force"));
@@ -41,7 +41,7 @@ class LaneTest {
   }
 
   @Test
-  void refusesNewWorkWhenFullAndCountsItButTakesCompletions() {
+  void tryExecuteRejectsWhenFullButExecuteAccepts() {
     Lane lane = lane(1);
     assertTrue(lane.tryExecute(() -> {}));
 
@@ -53,7 +53,7 @@ class LaneTest {
   }
 
   @Test
-  void runsTimersWhenDueInOrderOfDeadline() {
+  void runsDueTimersInDeadlineOrder() {
     Lane lane = lane(8);
     List<String> ran = new ArrayList<>();
     lane.schedule(20, () -> ran.add("late"));
@@ -72,7 +72,7 @@ class LaneTest {
   }
 
   @Test
-  void wakesForWorkFromManyThreadsAndLosesNone() throws Exception {
+  void losesNoTasksFromConcurrentProducers() throws Exception {
     Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     int perThread = 20_000;
@@ -98,7 +98,7 @@ class LaneTest {
   }
 
   @Test
-  void runsWhatWasPutInWithoutAWakeUpOnceItIsWoken() throws Exception {
+  void runsEnqueuedTasksAfterWake() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     for (int round = 0; round < 1000; round++) {
@@ -113,7 +113,7 @@ class LaneTest {
   }
 
   @Test
-  void runsWhatIsQueuedBeforeItCloses() throws Exception {
+  void runsQueuedTasksBeforeClosing() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     CountDownLatch ran = new CountDownLatch(1);
     lane.start();
@@ -124,7 +124,7 @@ class LaneTest {
   }
 
   @Test
-  void stopsAndTellsWhenATaskBreaksAnInvariant() throws Exception {
+  void stopsAndReportsFailureWhenTaskThrows() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     lane.execute(
@@ -136,7 +136,7 @@ class LaneTest {
   }
 
   @Test
-  void refusesCallersThatAreNotItsThread() {
+  void assertOwnerThrowsOnOtherThread() {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     assertThrows(IllegalStateException.class, lane::assertOwner);
@@ -144,7 +144,7 @@ class LaneTest {
   }
 
   @Test
-  void runsWorkOnTheCallersThreadWhenIdle() throws Exception {
+  void runsTaskInlineWhenIdle() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     awaitIdle(lane);
@@ -164,7 +164,7 @@ class LaneTest {
   }
 
   @Test
-  void aBorrowerLeavesWhatMayWaitAndAllBehindItToTheLanesThread() throws Exception {
+  void blockingTaskAndLaterTasksRunOnLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     awaitIdle(lane);
@@ -179,18 +179,18 @@ class LaneTest {
   }
 
   @Test
-  void runsOneTaskAtATimeWhoeverHoldsIt() throws Exception {
+  void inlineAndQueuedTasksNeverRunConcurrently() throws Exception {
     Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     int perThread = 20_000;
     int threads = 4;
-    long[] counts = new long[threads + 1]; // without any synchronization of its own
+    long[] counts = new long[threads + 1]; // deliberately unsynchronized
     int[] drains = {0};
     lane.execute(() -> lane.onDrained(() -> drains[0]++));
     CountDownLatch ran = new CountDownLatch(threads * perThread);
     List<Thread> producers = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
-      int mine = i;
+      int producerIndex = i;
       Thread producer =
           new Thread(
               () -> {
@@ -198,10 +198,11 @@ class LaneTest {
                   int expected = n;
                   Runnable task =
                       () -> {
-                        if (counts[mine] != expected) {
-                          throw new IllegalStateException(counts[mine] + " before " + expected);
+                        if (counts[producerIndex] != expected) {
+                          throw new IllegalStateException(
+                              counts[producerIndex] + " before " + expected);
                         }
-                        counts[mine]++;
+                        counts[producerIndex]++;
                         counts[threads]++;
                         ran.countDown();
                       };
@@ -226,15 +227,15 @@ class LaneTest {
   }
 
   @Test
-  void tellsTasksWhereTheirBorrowerGoesOnAndNobodyElse() throws Exception {
+  void callerExecutorIsVisibleOnlyToThatCallersInlineTasks() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     awaitIdle(lane);
-    Executor mine = Runnable::run;
+    Executor callerExecutor = Runnable::run;
     List<Optional<Executor>> told = new ArrayList<>();
-    lane.executeHere(() -> told.add(Optional.ofNullable(lane.borrowerLater())), mine);
+    lane.executeHere(() -> told.add(Optional.ofNullable(lane.borrowerLater())), callerExecutor);
     lane.executeHere(() -> told.add(Optional.ofNullable(lane.borrowerLater())));
-    assertEquals(List.of(Optional.of(mine), Optional.empty()), told);
+    assertEquals(List.of(Optional.of(callerExecutor), Optional.empty()), told);
     CompletableFuture<Optional<Executor>> own = new CompletableFuture<>();
     lane.execute(() -> own.complete(Optional.ofNullable(lane.borrowerLater())));
     assertEquals(Optional.empty(), own.get(10, TimeUnit.SECONDS));
@@ -243,7 +244,7 @@ class LaneTest {
   }
 
   @Test
-  void aBorrowerRunsWhatComesMeanwhileAndWakesNobody() throws Exception {
+  void inlineCallerAlsoRunsTasksQueuedMeanwhile() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     List<String> ran = new ArrayList<>();
     lane.onDrained(
@@ -261,7 +262,7 @@ class LaneTest {
   }
 
   @Test
-  void aTaskThatLingersSharesItsHooksWithWhatComesMeanwhile() throws Exception {
+  void lingerBatchesLaterTasksIntoSameDrain() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (which, cause) -> {});
     AtomicInteger drained = new AtomicInteger();
     lane.onDrained(drained::incrementAndGet);
@@ -286,7 +287,7 @@ class LaneTest {
   }
 
   @Test
-  void keepsTimersThatABorrowerSets() throws Exception {
+  void timerScheduledInlineFiresOnLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     CompletableFuture<String> far = new CompletableFuture<>();
@@ -300,7 +301,7 @@ class LaneTest {
   }
 
   @Test
-  void leavesABorrowerAloneWithTheFailureOfATask() throws Exception {
+  void inlineTaskFailureStopsLaneWithoutThrowingToCaller() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
     lane.start();
     awaitIdle(lane);
@@ -316,14 +317,14 @@ class LaneTest {
     assertEquals(List.of(), ran);
   }
 
-  /** Until the lane's thread has nothing left to do; what it runs then it runs for a borrower. */
+  /** Waits until the lane's thread is parked, so that the next task can run inline. */
   private static void awaitIdle(Lane lane) throws Exception {
     CountDownLatch ran = new CountDownLatch(1);
     lane.execute(ran::countDown);
     assertTrue(ran.await(10, TimeUnit.SECONDS));
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     while (!lane.isIdle()) {
-      assertTrue(System.nanoTime() < deadline, "the lane is never idle");
+      assertTrue(System.nanoTime() < deadline, "the lane did not become idle");
       Thread.onSpinWait();
     }
   }

@@ -2,7 +2,7 @@ package io.castellan.server.lane;
 
 import java.util.concurrent.TimeUnit;
 
-/** A clock that a test moves. */
+/** A clock that advances only when a test tells it to. */
 public final class ManualClock implements Clock {
   private long nanos;
   private long wallOriginMs = 1_700_000_000_000L;
@@ -17,17 +17,17 @@ public final class ManualClock implements Clock {
     return wallOriginMs + TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 
-  /** Let time pass. */
+  /** Advances the clock by milliseconds. */
   public void advanceMs(long ms) {
     nanos += TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
-  /** Let less time pass. */
+  /** Advances the clock by nanoseconds. */
   public void advanceNanos(long passed) {
     nanos += passed;
   }
 
-  /** Set the wall clock forward or back without any time passing. */
+  /** Moves the wall clock forward or back without changing monotonic time. */
   public void jumpWallClockMs(long ms) {
     wallOriginMs += ms;
   }

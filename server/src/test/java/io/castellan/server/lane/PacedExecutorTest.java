@@ -20,7 +20,7 @@ class PacedExecutorTest {
   private final List<Integer> ran = new ArrayList<>();
 
   @Test
-  void leavesTheDiskToOthersForMostOfTheTime() {
+  void pausesBetweenTimeSlices() {
     for (int i = 0; i < 4; i++) {
       int task = i;
       paced.execute(
@@ -40,7 +40,7 @@ class PacedExecutorTest {
   }
 
   @Test
-  void waitsUntilNoMoreCome() {
+  void waitsForQuietPeriodAfterLastSubmission() {
     paced.execute(() -> ran.add(1));
     passMs(600);
     paced.execute(() -> ran.add(2));
@@ -51,7 +51,7 @@ class PacedExecutorTest {
   }
 
   @Test
-  void beginsAnewWithWhatComesLater() {
+  void laterTaskStartsNewQuietPeriod() {
     paced.execute(() -> ran.add(1));
     passMs(1000);
     paced.execute(() -> ran.add(2));

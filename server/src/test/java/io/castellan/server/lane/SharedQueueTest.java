@@ -11,7 +11,7 @@ class SharedQueueTest {
   private static final int LANES = 3;
 
   @Test
-  void whatWaitsHoldsUpNothingWhileALaneIsFree() throws Exception {
+  void blockedTasksDoNotDelayOthersWhileOneLaneIsFree() throws Exception {
     CountDownLatch disk = new CountDownLatch(1);
     try (LaneGroup lanes = lanes()) {
       SharedQueue queue = new SharedQueue(lanes);
@@ -28,7 +28,7 @@ class SharedQueueTest {
   }
 
   @Test
-  void everyTaskRunsOnceHoweverTheyCome() throws Exception {
+  void runsEveryTaskUnderConcurrentSubmission() throws Exception {
     int rounds = 20_000;
     try (LaneGroup lanes = lanes()) {
       SharedQueue queue = new SharedQueue(lanes);
@@ -36,7 +36,7 @@ class SharedQueueTest {
         CountDownLatch ran = new CountDownLatch(2);
         queue.execute(ran::countDown);
         queue.execute(ran::countDown);
-        assertTrue(ran.await(20, TimeUnit.SECONDS), "forgotten in round " + i);
+        assertTrue(ran.await(20, TimeUnit.SECONDS), "a task was lost in round " + i);
         assertEquals(0, ran.getCount());
       }
     }

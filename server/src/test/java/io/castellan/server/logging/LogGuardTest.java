@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Uses logback's own pattern encoder, as an operator's configuration does. */
+/**
+ * Tests log escaping and rate limiting with logback's pattern encoder, as an operator's
+ * configuration would use.
+ */
 class LogGuardTest {
   private static final int BURST = 3;
 
@@ -59,7 +62,7 @@ class LogGuardTest {
   }
 
   @Test
-  void theProcessLoggersAreGuarded() {
+  void filterIsInstalledInProcessLoggerContext() {
     LoggerContext process = (LoggerContext) LoggerFactory.getILoggerFactory();
     assertTrue(process.getTurboFilterList().stream().anyMatch(LogGuard.class::isInstance));
   }
@@ -98,7 +101,7 @@ class LogGuardTest {
   }
 
   @Test
-  void omitsTheMiddleOfLongArguments() {
+  void omitsMiddleOfLongArguments() {
     log.warn("id={} peer={}", "a".repeat(100_000) + "z", "p");
     log.warn("id={}", "\0".repeat(1000));
     assertEquals(
@@ -108,13 +111,13 @@ class LogGuardTest {
   }
 
   @Test
-  void leavesAnEmbeddingApplicationsLoggersAlone() {
+  void ignoresLoggersOfEmbeddingApplication() {
     context.getLogger("com.example.App").info("report:\n{}", "a\nb");
     assertEquals(List.of("report:", "a", "b"), lines());
   }
 
   @Test
-  void limitsFailedOffsetCommitsToZooKeeper() {
+  void rateLimitsFailedOffsetCommitsToZooKeeper() {
     for (int i = 0; i < 10; i++) {
       context.getLogger("io.castellan.server.kafka.controller.ZnodeOffsets").warn("failed");
     }
@@ -122,7 +125,7 @@ class LogGuardTest {
   }
 
   @Test
-  void reportsEveryHangingTransaction() {
+  void doesNotRateLimitHangingTransactionWarnings() {
     for (int i = 0; i < 10; i++) {
       context.getLogger("io.castellan.server.kafka.broker.LateTransactions").warn("n={}", i);
     }
@@ -130,7 +133,7 @@ class LogGuardTest {
   }
 
   @Test
-  void survivesAConfigurationReload() {
+  void survivesConfigurationReload() {
     context.reset();
     configure();
     log.warn("id={}", "a\nb");
@@ -138,7 +141,7 @@ class LogGuardTest {
   }
 
   @Test
-  void limitsEachStatementAndReportsTheCount() {
+  void rateLimitsEachStatementAndReportsSuppressedCount() {
     for (int i = 0; i < 10; i++) {
       log.warn("closed n={}", i);
     }
@@ -160,7 +163,7 @@ class LogGuardTest {
   }
 
   @Test
-  void limitsMessagesThatAreAllDifferent() {
+  void rateLimitsUnboundedDistinctMessages() {
     for (int i = 0; i < 5000; i++) {
       log.warn("preformatted " + i);
     }

@@ -12,7 +12,7 @@ class MetricsTest {
   private final MetricRegistry registry = new MetricRegistry();
 
   @Test
-  void aSummaryTellsWhatItSaw() {
+  void summaryReportsCountSumExtremesAndPercentiles() {
     Summary summary = registry.summary("latency", Summary.Detail.ADVANCED);
     assertEquals(SummaryReading.NONE, summary.read());
     for (int value = 1; value <= 10; value++) {
@@ -30,7 +30,7 @@ class MetricsTest {
   }
 
   @Test
-  void percentilesAreWithinASixteenthWhateverTheValues() {
+  void percentileErrorIsAtMostOneSixteenth() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     Summary summary = registry.summary("sizes", Summary.Detail.ADVANCED);
@@ -48,12 +48,12 @@ class MetricsTest {
       long told = reading.percentile(share);
       assertTrue(
           told >= exact && told <= exact + exact / 16,
-          "seed=" + seed + " share=" + share + " exact=" + exact + " told=" + told);
+          "seed=" + seed + " quantile=" + share + " exact=" + exact + " reported=" + told);
     }
   }
 
   @Test
-  void everyBucketEndsWhereTheNextBegins() {
+  void bucketsAreContiguous() {
     for (int i = 0; i < Buckets.COUNT; i++) {
       assertEquals(i, Buckets.indexOf(Buckets.lastOf(i)));
       if (i + 1 < Buckets.COUNT) {
@@ -65,7 +65,7 @@ class MetricsTest {
   }
 
   @Test
-  void aResetForgetsAndCountsOn() {
+  void metricsRestartFromZeroAfterReset() {
     Counter counter = registry.counter("counted");
     SharedCounter shared = registry.sharedCounter("shared");
     Summary summary = registry.summary("summed", Summary.Detail.BASIC);
@@ -89,7 +89,7 @@ class MetricsTest {
   }
 
   @Test
-  void aSetHasNoMoreKeysThanItMay() {
+  void summarySetLimitsNumberOfKeys() {
     SummarySet set = registry.summarySet("per_key", Summary.Detail.BASIC, 2);
     for (String key : new String[] {"a", "b", "c", "a"}) {
       Summary summary = set.of(key);
@@ -103,13 +103,13 @@ class MetricsTest {
   }
 
   @Test
-  void aNameIsTakenOnce() {
+  void rejectsDuplicateMetricName() {
     registry.counter("name");
     assertThrows(IllegalStateException.class, () -> registry.gauge("name", () -> 1));
   }
 
   @Test
-  void prometheusReadsTheDialectOfTheStockProvider() {
+  void prometheusOutputMatchesApacheZooKeeperFormat() {
     registry.gauge("znode_count", () -> 5);
     registry.counter("bytes_received_count").add(48);
     registry.summary("fsynctime", Summary.Detail.BASIC);

@@ -33,7 +33,7 @@ class CorkTest {
   }
 
   @Test
-  void holdsOnlyWhileAFileIsSent(@TempDir Path directory) throws Exception {
+  void corksOnlyWhileFlushingFileRegion(@TempDir Path directory) throws Exception {
     assumeTrue(Epoll.isAvailable());
     Path file = Files.writeString(directory.resolve("records"), "records");
     try (Transport transport = Transport.open("cork", 1);

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Which connections a listener admits when file descriptors run short. */
+/** Tests which connections a listener admits when file descriptors run short. */
 class GateKeeperTest {
-  /** Of 1,024 descriptors on two cores: less 136 in reserve, 128 for new logs, 3 steps of 16. */
+  /** 1,024 descriptors on two cores, minus a reserve of 136, 128 for new logs and 3 steps of 16. */
   private static final int CLIENTS = 712;
 
   private final MockTicker time = Ticker.newMockTicker();
@@ -42,7 +42,7 @@ class GateKeeperTest {
   }
 
   @Test
-  void clientsAreRejectedFirstThenQuietListenersThenTheQuorum() {
+  void rejectsClientsFirstThenQuietListenersThenQuorum() {
     assertEquals(CLIENTS, connect(listener(AcceptGate.OPEN), 1000));
     assertEquals(DescriptorBudget.QUIET_CONNECTIONS, connect(listener(AcceptGate.OPEN), 100));
     assertEquals(
@@ -51,7 +51,7 @@ class GateKeeperTest {
   }
 
   @Test
-  void aClosedConnectionMakesRoomForAnother() {
+  void closedConnectionFreesItsDescriptor() {
     EmbeddedChannel listener = listener(AcceptGate.OPEN);
     connect(listener, 1000);
     admitted.get(0).close();
@@ -59,7 +59,7 @@ class GateKeeperTest {
   }
 
   @Test
-  void openLogFilesLeaveLessForConnectionsAndMayOutgrowTheirRoom() {
+  void openLogFilesReduceConnectionLimitAndCanExhaustBudget() {
     budget.addLogFiles(300);
     assertEquals(CLIENTS - 300, connect(listener(AcceptGate.OPEN), 1000));
     budget.addLogFiles(128 + 3 * 16);
@@ -69,7 +69,7 @@ class GateKeeperTest {
   }
 
   @Test
-  void rejectionsAreLoggedOnceInTenSecondsWithTheLimitAndTheRemedy() {
+  void logsRejectionsEveryTenSecondsWithLimitAndRemedy() {
     EmbeddedChannel listener = listener(AcceptGate.OPEN);
     connect(listener, CLIENTS + 50);
     assertEquals(1, lines.list.size());
@@ -81,7 +81,7 @@ class GateKeeperTest {
   }
 
   @Test
-  void aFailedAcceptIsRetriedAfterAPauseAndLoggedOnce() {
+  void retriesFailedAcceptAfterPauseAndLogsOnce() {
     EmbeddedChannel listener = listener(AcceptGate.OPEN);
     for (int i = 0; i < 5; i++) {
       listener.pipeline().fireExceptionCaught(new IOException("Too many open files"));
@@ -101,7 +101,7 @@ class GateKeeperTest {
         .build();
   }
 
-  /** Returns how many were admitted; the others must have been closed. */
+  /** Opens connections and returns how many were admitted. The others must have been closed. */
   private int connect(EmbeddedChannel listener, int count) {
     int before = admitted.size();
     for (int i = 0; i < count; i++) {

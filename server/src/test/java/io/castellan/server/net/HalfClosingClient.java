@@ -16,7 +16,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 
-/** The ways in which a client can send everything, end its output and read to the end. */
+/**
+ * Test clients that send their requests, half-close the connection in various ways and read until
+ * the server closes.
+ */
 public enum HalfClosingClient {
   PLAINTEXT("", false, true),
   TLS13_CLOSE_NOTIFY_AND_FIN("TLSv1.3", true, true),
@@ -40,10 +43,10 @@ public enum HalfClosingClient {
   }
 
   /**
-   * Returns all that the server sends until it closes. With TLS 1.3 the requests leave together
-   * with the end of the handshake.
+   * Returns everything that the server sends until it closes. With TLS 1.3 the requests are sent
+   * together with the end of the handshake.
    *
-   * @param trustStore made by {@link Keytool}
+   * @param trustStore a store created by {@link Keytool}
    */
   public byte[] exchange(int port, Path trustStore, byte[] requests) throws Exception {
     try (Socket socket = new Socket()) {

@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ListenerTest {
-  /** Otherwise a new client waits one turn of a busy loop for each connection before it. */
+  /** Otherwise a new client waits one iteration of a busy loop for each connection ahead of it. */
   @Test
-  void waitingConnectionsAreAcceptedInOneTurnOfTheLoop() throws Exception {
+  void acceptsWaitingConnectionsInOneLoopIteration() throws Exception {
     int count = 20;
     List<Socket> clients = new ArrayList<>();
     AtomicInteger accepted = new AtomicInteger();

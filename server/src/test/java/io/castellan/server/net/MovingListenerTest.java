@@ -49,7 +49,7 @@ class MovingListenerTest {
   }
 
   @Test
-  void whoIsConnectedStaysWhenThePortMoves() throws Exception {
+  void existingConnectionsSurviveRebind() throws Exception {
     int before = Ports.free();
     int after = Ports.free();
     try (Transport transport = Transport.open("test", 1);
@@ -68,7 +68,7 @@ class MovingListenerTest {
   }
 
   @Test
-  void takesAPortThatWasAnothersOnceItIsFree() throws Exception {
+  void bindsPortOnRetryOnceItIsFree() throws Exception {
     try (Transport transport = Transport.open("test", 1);
         MovingListener listener = new MovingListener(transport, ECHO)) {
       int port;

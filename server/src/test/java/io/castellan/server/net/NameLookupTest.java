@@ -17,7 +17,7 @@ class NameLookupTest {
   private static final int PORT = 2888;
   private final CountDownLatch answers = new CountDownLatch(1);
 
-  /** A name server that takes its time. */
+  /** Simulates a slow DNS server. */
   private InetAddress[] find(String host) throws UnknownHostException {
     try {
       assertTrue(answers.await(60, TimeUnit.SECONDS));
@@ -31,7 +31,7 @@ class NameLookupTest {
   }
 
   @Test
-  void anEventLoopGoesOnWhileANameServerTakesItsTime() throws Exception {
+  void slowDnsLookupDoesNotBlockEventLoop() throws Exception {
     try (Transport transport = Transport.open("test", 1);
         NameLookup lookup = new NameLookup(this::find)) {
       EventLoop loop = transport.eventLoops().next();

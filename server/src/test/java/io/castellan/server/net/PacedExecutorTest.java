@@ -14,7 +14,7 @@ class PacedExecutorTest {
   private static final int TASKS = 10_000;
 
   @Test
-  void letsOtherTasksOfTheLoopGoBeforeThousandsOfItsOwn() throws Exception {
+  void otherLoopTasksRunAheadOfLargeBurst() throws Exception {
     try (Transport transport = Transport.open("paced", 1)) {
       EventLoop loop = transport.eventLoops().next();
       PacedExecutor paced = new PacedExecutor(loop);
@@ -41,7 +41,7 @@ class PacedExecutorTest {
   }
 
   @Test
-  void losesNoTaskThatComesWhileItEnds() throws Exception {
+  void losesNoTaskSubmittedWhileBatchFinishes() throws Exception {
     try (Transport transport = Transport.open("paced", 1)) {
       PacedExecutor paced = new PacedExecutor(transport.eventLoops().next());
       for (int i = 0; i < TASKS; i++) {

@@ -40,7 +40,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void answersInRequestOrderWhateverFinishesFirst() {
+  void sendsResponsesInRequestOrder() {
     Reply first = replies.next();
     Reply second = replies.next();
     replies.onReadComplete();
@@ -56,7 +56,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void aBurstsAnswersCanLetThoseOfWaitingTasksGoFirst() {
+  void deferredFlushRunsAfterPendingTasks() {
     List<Object> sentBefore = new ArrayList<>();
     replies.next().send("receipt");
     Runnable otherAnswer = () -> sentBefore.addAll(channel.outboundMessages());
@@ -70,7 +70,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void skipsRequestsThatHaveNoAnswer() {
+  void skipsRequestsWithoutResponse() {
     Reply silent = replies.next();
     Reply next = replies.next();
     replies.onReadComplete();
@@ -81,7 +81,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void takesAnswersFromOtherThreads() throws Exception {
+  void acceptsResponsesFromOtherThreads() throws Exception {
     Reply first = replies.next();
     Reply second = replies.next();
     replies.onReadComplete();
@@ -101,7 +101,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void anAnswerThatIsDoneEarlyDoesNotOvertakeWhatWasPushedBeforeIt() throws Exception {
+  void responseDoesNotOvertakeEarlierPushedMessage() throws Exception {
     EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
     try {
       LocalChannel connection = new LocalChannel();
@@ -143,7 +143,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void keepsWhatIsReadyInOrderWhileThePeerDoesNotRead() {
+  void holdsResponsesInOrderWhileChannelIsUnwritable() {
     Reply first = replies.next();
     Reply second = replies.next();
     replies.onReadComplete();
@@ -162,7 +162,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void givesTheChannelWhatIsTooMuchToKeep() {
+  void writesToChannelWhenHeldLimitIsExceeded() {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     for (int i = 0; i <= ReplyQueue.MAX_HELD; i++) {
       replies.push(i);
@@ -172,7 +172,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void releasesWhatWaitedForAPeerThatIsGone() {
+  void releasesHeldMessagesWhenConnectionCloses() {
     ByteBuf held = Unpooled.buffer(1);
     ByteBuf pushed = Unpooled.buffer(1);
     Reply first = replies.next();
@@ -185,7 +185,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void stopsReadingWhileTooManyRequestsAreUnanswered() {
+  void pausesReadingWhileTooManyRequestsAreOutstanding() {
     Reply first = replies.next();
     replies.next();
     assertTrue(channel.config().isAutoRead());
@@ -196,7 +196,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void whoIsHeldBackIsReadAgainOnceItHasItsAnswers() {
+  void throttledConnectionIsReadOnlyWithNoOutstandingRequests() {
     replies.holdBack(true);
     assertTrue(channel.config().isAutoRead());
     Reply only = replies.next();
@@ -210,28 +210,29 @@ class ReplyQueueTest {
   }
 
   @Test
-  void stopsReadingWhileTheUnansweredRequestsAreTooLarge() {
+  void pausesReadingWhileOutstandingRequestsAreTooLarge() {
     ReplyQueue bounded = queue(channel, 100, 1000);
     Reply small = bounded.next(400, 1);
     assertTrue(channel.config().isAutoRead());
     Reply large = bounded.next(600, 1);
     assertFalse(channel.config().isAutoRead());
     large.send("large");
-    assertFalse(channel.config().isAutoRead(), "it waits for the one before");
+    assertFalse(channel.config().isAutoRead(), "the response waits for the earlier one");
     small.skip();
     assertTrue(channel.config().isAutoRead());
   }
 
   @Test
-  void expectsNothingOnceItIsAboutToClose() {
+  void reportsNoOutstandingRequestsOnceClosing() {
     Reply last = replies.next();
     replies.next();
     last.close();
-    assertEquals(0, replies.outstanding(), "or a peer that does not read would never be idle");
+    assertEquals(
+        0, replies.outstanding(), "otherwise a peer that does not read would never count as idle");
   }
 
   @Test
-  void closesAfterTheAnswersBeforeIt() {
+  void closesAfterEarlierResponsesAreSent() {
     Reply first = replies.next();
     Reply last = replies.next();
     replies.onReadComplete();
@@ -245,7 +246,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void ignoresASecondAnswerAndReleasesIt() {
+  void ignoresAndReleasesSecondResponse() {
     Reply reply = replies.next();
     replies.onReadComplete();
     reply.send("once");
@@ -258,7 +259,7 @@ class ReplyQueueTest {
   }
 
   @Test
-  void releasesWhatAClosedConnectionWillNeverSend() {
+  void releasesResponsesCompletedAroundClose() {
     Reply first = replies.next();
     Reply second = replies.next();
     ByteBuf held = Unpooled.buffer(1);

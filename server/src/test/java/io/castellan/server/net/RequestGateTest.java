@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backpressure, turns, the end of input and the buffer budget, on a mock clock. */
+/** Tests backpressure, fairness, half-close and the buffer budget on a mock clock. */
 class RequestGateTest {
   private static final int MIB = 1 << 20;
 
@@ -38,7 +38,7 @@ class RequestGateTest {
   }
 
   @Test
-  void requestsThatWereReadAreNotDispatchedBeyondTheLimit() {
+  void doesNotDispatchBeyondOutstandingLimit() {
     Connection connection = new Connection(3);
     connection.receive(10);
     assertEquals(3, connection.requests.size());
@@ -57,7 +57,7 @@ class RequestGateTest {
   }
 
   @Test
-  void dispatchResumesWhenHalfOfTheLimitIsAnswered() {
+  void resumesDispatchWhenHalfOfOutstandingRequestsComplete() {
     Connection connection = new Connection(8);
     connection.receive(20);
     connection.requests.subList(0, 3).forEach(Reply::skip);
@@ -70,7 +70,7 @@ class RequestGateTest {
   }
 
   @Test
-  void nothingIsDispatchedWhileThePeerDoesNotRead() {
+  void stopsDispatchingWhilePeerDoesNotRead() {
     Connection connection = new Connection(100);
     connection.stopReading();
     connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB]));
@@ -79,7 +79,7 @@ class RequestGateTest {
   }
 
   @Test
-  void largeResponsesBehindAWaitingRequestPauseTheInput() {
+  void largeResponsesBehindPendingRequestPauseInput() {
     Connection connection = new Connection(100);
     connection.receive(1);
     connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
@@ -92,7 +92,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aTurnEndsAfterSoManyRequests() {
+  void turnEndsAtChunkLimit() {
     Connection connection = new Connection(Integer.MAX_VALUE);
     int turn = RequestGate.MAX_TURN_CHUNKS;
     connection.receive(2 * turn + 1);
@@ -100,7 +100,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aTurnEndsEarlyWhenRequestsAreSlow() {
+  void turnEndsEarlyWhenRequestsAreSlow() {
     Connection connection = new Connection(Integer.MAX_VALUE);
     connection.onRequest = reply -> time.advance(600, TimeUnit.MICROSECONDS);
     connection.receive(5);
@@ -108,7 +108,7 @@ class RequestGateTest {
   }
 
   @Test
-  void theEndOfInputIsAnnouncedAtOnceAndClosesAfterTheLastResponse() {
+  void halfCloseIsSignaledImmediatelyAndClosesAfterLastResponse() {
     Connection connection = new Connection(1);
     connection.receive(2);
     connection.endInput();
@@ -127,7 +127,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aPausedConnectionThatIsOwedNothingClosesAtTheEndOfInput() {
+  void pausedConnectionWithoutPendingResponsesClosesAtEndOfInput() {
     Connection connection = new Connection(1);
     connection.replies.pause(true);
     connection.endInput();
@@ -135,7 +135,7 @@ class RequestGateTest {
   }
 
   @Test
-  void heldInputIsReleasedWhenTheConnectionCloses() {
+  void releasesHeldInputOnClose() {
     Connection connection = new Connection(1);
     ByteBuf input = connection.receive(5);
     assertEquals(1, input.refCnt());
@@ -144,7 +144,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aHalfClosedPeerThatDoesNotReadIsClosedAfterOnePeriod() {
+  void closesHalfClosedPeerThatDoesNotReadAfterOnePeriod() {
     Connection connection = backedUp(1);
     connection.replies.next(); // so that nothing more is written
     connection.endInput();
@@ -155,7 +155,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aHalfClosedConnectionDoesNotWaitForeverForItsResponse() {
+  void closesHalfClosedConnectionWhoseResponseNeverCompletes() {
     Connection connection = new Connection(1);
     connection.receive(1);
     connection.endInput();
@@ -167,7 +167,7 @@ class RequestGateTest {
   }
 
   @Test
-  void overTheBudgetTheLongestStalledConnectionsAreClosed() {
+  void closesLongestStalledConnectionsWhenOverBudget() {
     for (int i = 0; i < 4; i++) {
       backedUp(2);
     }
@@ -175,7 +175,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aConnectionThatHasCaughtUpIsSpared() {
+  void doesNotCloseConnectionThatHasCaughtUp() {
     backedUp(2).channel.unsafe().flush(); // as when the socket becomes writable
     for (int i = 0; i < 3; i++) {
       backedUp(2);
@@ -184,7 +184,7 @@ class RequestGateTest {
   }
 
   @Test
-  void aClosedConnectionGivesItsShareBack() {
+  void closedConnectionReleasesItsShareOfBudget() {
     backedUp(2);
     backedUp(2).channel.close();
     backedUp(2);
@@ -192,12 +192,12 @@ class RequestGateTest {
   }
 
   @Test
-  void oneResponseMayExceedTheBudget() {
+  void singleResponseMayExceedBudget() {
     assertTrue(backedUp(6).channel.isOpen());
   }
 
   @Test
-  void eventsForAPeerThatDoesNotReadCountTowardsTheBudget() {
+  void unreadPushedEventsCountTowardsBudget() {
     Connection watcher = backedUp(1);
     backedUp(1);
     for (int i = 0; i < 4; i++) {
@@ -208,7 +208,7 @@ class RequestGateTest {
   }
 
   @Test
-  void requestsCountTowardsTheBudgetUntilTheyAreComplete() {
+  void incompleteRequestsCountTowardsBudget() {
     sendingAllButOneByte().channel.writeInbound(Unpooled.buffer().writeZero(1));
     for (int i = 0; i < 3; i++) {
       sendingAllButOneByte();
@@ -217,7 +217,7 @@ class RequestGateTest {
   }
 
   @Test
-  void afterASlowLargeRequestTheNextLargeOneWaitsButSmallOnesDoNot() {
+  void slowLargeRequestDelaysNextLargeRequestButNotSmallOnes() {
     Connection connection = new Connection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection
@@ -259,7 +259,7 @@ class RequestGateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 7, 100})
-  void framingFindsEveryFrameEndHoweverTheStreamIsSplit(int readBytes) {
+  void framingFindsFrameEndsForAnyReadSize(int readBytes) {
     ByteBuf stream = Unpooled.buffer();
     List<Integer> ends = new ArrayList<>();
     for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {
@@ -292,7 +292,7 @@ class RequestGateTest {
     return connection;
   }
 
-  /** A server's pipeline for requests that consist of a number. */
+  /** A server pipeline for requests that consist of one number. */
   private final class Connection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final RequestGate gate;
@@ -333,7 +333,7 @@ class RequestGateTest {
       runTasks();
     }
 
-    /** What is written stays in the channel's buffer from now on. */
+    /** Simulates a peer that stops reading, so that writes stay in the channel's buffer. */
     void stopReading() {
       channel
           .pipeline()
@@ -386,7 +386,7 @@ class RequestGateTest {
       }
     }
 
-    /** Writes that are unsent at the close fail. */
+    /** Ignores the failures of writes that were still pending at close. */
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
       if (!(cause instanceof ClosedChannelException)) {

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The scripts in an installation: a copy of them, a build whose jar is empty, and a Java that
- * writes down its arguments. A daemon's Java says that it is ready, and stays.
+ * Tests the scripts in a mock installation: a copy of the scripts, an empty jar, and a fake java
+ * that records its arguments. As a daemon, the fake java creates the ready file and keeps running.
  */
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class InstalledScriptsTest {
@@ -79,9 +79,12 @@ class InstalledScriptsTest {
     }
   }
 
-  /** In the place of ZooKeeper's script, it would serve an empty tree to an ensemble's clients. */
+  /**
+   * As a drop-in for ZooKeeper's script, falling back to the sample would serve an empty tree to an
+   * ensemble's clients.
+   */
   @Test
-  void noServerStartsFromTheSampleUnasked() throws Exception {
+  void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
     for (List<String> words :
         List.of(
             List.of("zkServer.sh", "start"),
@@ -102,7 +105,7 @@ class InstalledScriptsTest {
   }
 
   @Test
-  void javaEnvIsReadWhereTheZooCfgLies() throws Exception {
+  void readsJavaEnvNextToZooCfg() throws Exception {
     Path cfg = write(dir.resolve("etc/zoo.cfg"), "dataDir=" + dir + "\n");
     write(dir.resolve("etc/java.env"), "JVMFLAGS=\"-Xmx3g $JVMFLAGS\"\n");
 
@@ -112,9 +115,9 @@ class InstalledScriptsTest {
     assertFalse(arguments().contains(" -Xmx1000m "), arguments());
   }
 
-  /** A restart must neither fail for want of Maven nor be an upgrade. */
+  /** A restart must neither need Maven nor upgrade the server. */
   @Test
-  void whatIsBuiltRunsThoughTheSourcesAreNewer() throws Exception {
+  void runsExistingBuildWhenSourcesAreNewer() throws Exception {
     write(home.resolve("server/target/castellan-server.jar"), "");
     Files.createDirectories(home.resolve("server/target/lib"));
     Files.setLastModifiedTime(
@@ -131,7 +134,7 @@ class InstalledScriptsTest {
   }
 
   @Test
-  void buildingTakesWhatHasChangedSince() throws Exception {
+  void buildRunsMavenOnlyWhenSourcesChanged() throws Exception {
     Path target = home.resolve("server/target");
     Path tools = dir.resolve("tools");
     Path mvn =
@@ -155,11 +158,13 @@ class InstalledScriptsTest {
     assertEquals(0, run(environment, "castellan", "build").code());
     assertEquals(2, Files.size(target.resolve("built")));
     assertNotEquals(first, Files.readString(target.resolve("dist/current")));
-    assertTrue(Files.exists(target.resolve("dist").resolve(first.strip())), "servers run from it");
+    assertTrue(
+        Files.exists(target.resolve("dist").resolve(first.strip())),
+        "running servers still use the old build");
   }
 
   @Test
-  void aPidFileThatAnotherProcessHasInheritedHoldsNothingUp() throws Exception {
+  void ignoresPidFileWhosePidWasReused() throws Exception {
     Path cfg = write(dir.resolve("zoo.cfg"), "dataDir=" + dir + "\n");
     Path daemon = dir.resolve("castellan.pid");
     Map<String, String> environment = Map.of("CASTELLAN_PID_FILE", daemon.toString());
@@ -185,9 +190,9 @@ class InstalledScriptsTest {
     }
   }
 
-  /** A JVM with two collectors does not start, and one with -Xmx passes over a percentage. */
+  /** A JVM with two collectors does not start, and -Xmx overrides a percentage. */
   @Test
-  void memoryIsWhatTheOperatorSays() throws Exception {
+  void operatorHeapAndGcFlagsReplaceDefaults() throws Exception {
     String file = home.resolve("config/server.properties").toString();
     String[] broker = {"kafka-server-start.sh", file};
     String[] both = {"castellan", "run"};
@@ -209,7 +214,7 @@ class InstalledScriptsTest {
   }
 
   @Test
-  void theProcessTableNamesTheServersThatRun() throws Exception {
+  void commandLineNamesTheRunningServers() throws Exception {
     Path file = home.resolve("config/server.properties");
 
     assertEquals(0, run(Map.of(), "castellan", "run").code());
@@ -222,7 +227,7 @@ class InstalledScriptsTest {
   }
 
   @Test
-  void aBrokerInTheForegroundWritesToLogDirToo() throws Exception {
+  void foregroundBrokerAlsoLogsToLogDir() throws Exception {
     String file = home.resolve("config/server.properties").toString();
     Map<String, String> environment = new HashMap<>();
     environment.put("KAFKA_GC_LOG_OPTS", "-Xlog:gc:file=/x");
@@ -240,9 +245,9 @@ class InstalledScriptsTest {
         arguments());
   }
 
-  /** Containers may have no place to write to but that of the data. */
+  /** In a container, the data directory may be the only writable place. */
   @Test
-  void aBrokerInTheForegroundStartsThoughThereIsNoLogDir() throws Exception {
+  void foregroundBrokerStartsWithUnusableLogDir() throws Exception {
     String file = home.resolve("config/server.properties").toString();
     Path notDirectory = write(dir.resolve("file"), "");
     Map<String, String> environment = Map.of("LOG_DIR", notDirectory + "/log");
@@ -257,7 +262,7 @@ class InstalledScriptsTest {
   }
 
   @Test
-  void theScriptThatComesWithKafkaStartsZooKeeper() throws Exception {
+  void zookeeperServerStartScriptStartsZooKeeper() throws Exception {
     Path file = write(dir.resolve("zookeeper.properties"), "dataDir=" + dir + "\n");
     Map<String, String> environment = Map.of("LOG_DIR", dir + "/log");
 
@@ -280,16 +285,16 @@ class InstalledScriptsTest {
   private Outcome run(Map<String, String> environment, String... words) throws Exception {
     Map<String, String> all = new HashMap<>(environment);
     all.put("JAVA_HOME", java.toString());
-    all.putIfAbsent("PATH", "/usr/bin:/bin"); // perhaps without Maven
+    all.putIfAbsent("PATH", "/usr/bin:/bin"); // a PATH that may lack Maven
     return new Script(home.resolve("bin"), dir).run(all, words);
   }
 
-  /** What the script gave to Java, in one line as in a process table. */
+  /** Returns the arguments that the script passed to java, on one line as in the process table. */
   private String arguments() throws IOException {
     return " " + String.join(" ", Files.readAllLines(java.resolve("arguments")));
   }
 
-  /** What of that is about the heap's limit and the collector. */
+  /** Runs a script and returns the heap limit and collector flags that it passed to java. */
   private List<String> memory(Map<String, String> environment, String... words) throws Exception {
     assertEquals(0, run(environment, words).code());
     return Files.readAllLines(java.resolve("arguments")).stream()

@@ -10,15 +10,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the scripts of one {@code bin} directory, without the variables that somebody has set for
- * servers of this machine.
+ * Runs the scripts of one {@code bin} directory, with the machine's server-related environment
+ * variables removed.
  *
- * @param scratch where a run's output goes
+ * @param scratch the directory for each run's output
  */
 record Script(Path bin, Path scratch) {
   static final int DEADLINE_S = 60;
 
-  /** What a script left behind. */
+  /** A script's exit code, standard output and standard error. */
   record Outcome(int code, String out, String err) {}
 
   Outcome run(Map<String, String> environment, String... words) throws Exception {
@@ -43,12 +43,12 @@ record Script(Path bin, Path scratch) {
     }
   }
 
-  /** A process that does nothing, under the name of a ZooKeeper server. */
+  /** Starts an idle process that looks like a ZooKeeper server in the process table. */
   static Process server() throws IOException {
     return new ProcessBuilder("bash", "-c", "exec -a 'java QuorumPeerMain' sleep 100").start();
   }
 
-  /** The project's own scripts. */
+  /** Returns the project's {@code bin} directory. */
   static Path projectBin() {
     Path dir = Path.of("").toAbsolutePath();
     while (!Files.exists(dir.resolve("bin/castellan"))) {

@@ -24,10 +24,15 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The scripts in unusual places and with other Java releases. Every path here has spaces. */
+/**
+ * Tests the scripts in unusual locations and with other Java releases. Every path contains spaces.
+ */
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class ScriptEnvironmentTest {
-  /** Records its calls, rejects the flags in a file, and runs only the scripts' own tool. */
+  /**
+   * A fake java that records its calls, rejects the flags listed in a file, and really runs only
+   * the scripts' config reader.
+   */
   private static final String JAVA =
       """
       #!/usr/bin/env bash
@@ -94,7 +99,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void aScriptWorksThroughASymbolicLink() throws Exception {
+  void scriptWorksThroughSymbolicLink() throws Exception {
     Path links = Files.createDirectory(dir.resolve("my links"));
     Files.createSymbolicLink(links.resolve("zk"), Path.of("../my castellan/bin/zkServer.sh"));
 
@@ -107,7 +112,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void theClassArchiveIsRebuiltAfterAMoveOrACopy() throws Exception {
+  void rebuildsClassArchiveAfterMoveOrCopy() throws Exception {
     assertTrue(preparesArchive());
     assertFalse(preparesArchive());
 
@@ -121,7 +126,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void aNewerJavaGetsNoFlagThatItRejects() throws Exception {
+  void omitsFlagsThatNewerJavaRejects() throws Exception {
     String[] run = {"castellan", "run", "--zoo-cfg", zooCfg.toString()};
     javaVersion("25.0.1");
     succeed(Map.of(), run);
@@ -136,7 +141,8 @@ class ScriptEnvironmentTest {
 
     Files.delete(java.resolve("calls"));
     succeed(Map.of(), run);
-    assertEquals(1, Files.size(java.resolve("calls")), "Java is asked once, not at every start");
+    assertEquals(
+        1, Files.size(java.resolve("calls")), "the flags are probed once, not at every start");
 
     Outcome typo = run(Map.of("CASTELLAN_OPTS", "-XX:+Typo"), run);
     assertEquals(1, typo.code());
@@ -145,14 +151,14 @@ class ScriptEnvironmentTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void theCLocaleIsReplacedByOneThatCanNameEveryFile() throws Exception {
+  void replacesCLocaleWithUtf8() throws Exception {
     succeed(Map.of("LC_ALL", "C"), "zkServer.sh", "start-foreground", zooCfg.toString());
 
     assertEquals("C.UTF-8", Files.readString(java.resolve("locale")));
   }
 
   @Test
-  void theScriptsUseTheDataDirThatTheServerUses() throws Exception {
+  void scriptsResolveDataDirLikeServer() throws Exception {
     succeed(Map.of(), "castellan", "version");
     Files.delete(java.resolve("calls"));
     assertEquals(
@@ -171,7 +177,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void statusUsesTheClientAddressOfTheServerLine() throws Exception {
+  void statusUsesClientAddressOfServerLine() throws Exception {
     Path dynamic = dir.resolve("my conf/zoo.cfg.dynamic");
     write(zooCfg, "dataDir=" + dir + "\ndynamicConfigFile=" + dynamic + "\n");
     write(dir.resolve("myid"), "2\n");
@@ -198,7 +204,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void aLocalClusterDoesNotStartBesideAServerOnOneOfItsPorts() throws Exception {
+  void localClusterDoesNotStartWhenPortIsInUse() throws Exception {
     int offset = freeOffset(2181, 2888, 3888, 9092);
     try (ServerSocket taken =
         new ServerSocket(9092 + offset, 1, InetAddress.getLoopbackAddress())) {
@@ -211,7 +217,7 @@ class ScriptEnvironmentTest {
   }
 
   @Test
-  void aMemberThatFailsToStartStopsTheOthers() throws Exception {
+  void failedMemberStartStopsOtherMembers() throws Exception {
     int offset = freeOffset(2181, 2182, 2888, 2889, 3888, 3889);
 
     Outcome outcome = run(Map.of(), "castellan", "run", "--ensemble=2", "--port-offset=" + offset);
@@ -222,7 +228,7 @@ class ScriptEnvironmentTest {
     assertFalse(ProcessHandle.of(first).isPresent());
   }
 
-  /** An offset at which all of these ports are free. */
+  /** Returns an offset at which all of these ports are free. */
   private static int freeOffset(int... ports) {
     while (true) {
       int offset = Ports.free() - ports[ports.length - 1];
@@ -250,7 +256,10 @@ class ScriptEnvironmentTest {
     }
   }
 
-  /** Where zkServer.sh looks for the pid file; in the text, @ stands for the test's directory. */
+  /**
+   * Returns the directory in which zkServer.sh looks for the pid file. In the text, @ stands for
+   * the test's directory.
+   */
   private Path pidDirectory(String text) throws Exception {
     write(zooCfg, text.replace("@", dir.toString()));
     String out = succeed(Map.of(), "zkServer.sh", "stop", zooCfg.toString()).out();

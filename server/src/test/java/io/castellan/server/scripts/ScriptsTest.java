@@ -30,7 +30,7 @@ class ScriptsTest {
   @TempDir Path dir;
 
   @Test
-  void explainThemselves() throws Exception {
+  void everyScriptPrintsUsageForHelp() throws Exception {
     for (List<String> words :
         List.of(
             List.of("castellan", "--help"),
@@ -56,7 +56,7 @@ class ScriptsTest {
   }
 
   @Test
-  void refuseWhatTheyDoNotKnow() throws Exception {
+  void rejectsUnknownCommandsAndOptions() throws Exception {
     assertEquals(2, run(Map.of(), "castellan", "jump").code());
     assertEquals(2, run(Map.of(), "castellan", "run", "--fast").code());
     assertEquals(2, run(Map.of(), "castellan", "run", "--zoo-cfg").code());
@@ -71,7 +71,7 @@ class ScriptsTest {
   }
 
   @Test
-  void statusFollowsTheLinuxStandardBase() throws Exception {
+  void statusExitCodesFollowLinuxStandardBase() throws Exception {
     Path pidFile = dir.resolve("castellan.pid");
     Map<String, String> environment = Map.of("CASTELLAN_PID_FILE", pidFile.toString());
     assertEquals(3, run(environment, "castellan", "status").code());
@@ -91,7 +91,7 @@ class ScriptsTest {
   }
 
   @Test
-  void zkServerStatusAsksThePortOfTheFile() throws Exception {
+  void zkServerStatusQueriesConfiguredPort() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       CompletableFuture<String> word = CompletableFuture.supplyAsync(() -> answer(server));
       Path cfg = zooCfg(server.getLocalPort());
@@ -114,7 +114,7 @@ class ScriptsTest {
   }
 
   @Test
-  void zkServerStatusSaysWhenNobodyAnswers() throws Exception {
+  void zkServerStatusReportsUnreachableServer() throws Exception {
     int port = Ports.free();
     zooCfg(port);
 
@@ -127,7 +127,7 @@ class ScriptsTest {
   }
 
   @Test
-  void zkServerStopsTheProcessOfThePidFileInDataDir() throws Exception {
+  void zkServerStopsProcessFromPidFileInDataDir() throws Exception {
     Path cfg = zooCfg(1);
     assertEquals(
         "Stopping zookeeper ... no zookeeper to stop (could not find file "
@@ -153,7 +153,7 @@ class ScriptsTest {
   }
 
   @Test
-  void zkServerInitializeMakesRoomForAServerThatMayNotDoSoItself() throws Exception {
+  void zkServerInitializeCreatesDataDirsAndOverwritesOnlyWithForce() throws Exception {
     Path cfg = zooCfg(1);
     Files.writeString(cfg, "dataLogDir=" + dir + "/log\n", StandardOpenOption.APPEND);
 
@@ -179,7 +179,7 @@ class ScriptsTest {
       Path pid = dir.resolve("zookeeper_server.pid");
       Files.writeString(pid, Long.toString(running.pid()));
       String[] force = {"zkServer-initialize.sh", "--configfile=" + cfg, "--force"};
-      assertEquals(1, run(Map.of(), force).code(), "its server is running");
+      assertEquals(1, run(Map.of(), force).code(), "the server is still running");
       assertTrue(Files.exists(old));
       Files.delete(pid);
       assertEquals(0, run(Map.of(), force).code());
@@ -191,8 +191,8 @@ class ScriptsTest {
   }
 
   @Test
-  void theStopScriptsSignalWhatRunsKafkaOrZooKeeper() throws Exception {
-    // A process table of the test's own: the real one may hold servers of others.
+  void stopScriptsSignalKafkaAndZooKeeperProcesses() throws Exception {
+    // Use a fake process table, because the real one may contain unrelated servers.
     Path ps = Files.writeString(dir.resolve("ps"), "#!/bin/sh\ncat \"$0.table\"\n");
     assertTrue(ps.toFile().setExecutable(true));
     Map<String, String> environment = Map.of("PATH", dir + ":" + System.getenv("PATH"));
@@ -232,7 +232,7 @@ class ScriptsTest {
             + "\n");
   }
 
-  /** Takes one connection, and answers its four letters as a standalone server. */
+  /** Accepts one connection and responds to its four-letter word like a standalone server. */
   private static String answer(ServerSocket server) {
     try (Socket socket = server.accept()) {
       byte[] word = socket.getInputStream().readNBytes(4);

@@ -1,4 +1,7 @@
-/** The scripts in bin/, run by the shell as operators run them; as far as that needs no build. */
+/**
+ * Tests that run the scripts in bin/ through the shell, as operators do, without needing a real
+ * build.
+ */
 @NullMarked
 package io.castellan.server.scripts;
 

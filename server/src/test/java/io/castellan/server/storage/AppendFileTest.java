@@ -44,7 +44,7 @@ class AppendFileTest {
   }
 
   @Test
-  void appendsIntoRoomMadeInAdvance() throws Exception {
+  void appendsIntoPreallocatedSpace() throws Exception {
     Path path = directory.resolve("log");
     try (AppendFile file = AppendFile.create(path)) {
       file.extend(6);
@@ -56,7 +56,7 @@ class AppendFileTest {
   }
 
   @Test
-  void continuesWhereTruncatedOrOpened() throws Exception {
+  void appendsAtTruncationOrOpenPosition() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "abcdef");
     try (AppendFile file = AppendFile.open(path, 6)) {
@@ -71,7 +71,7 @@ class AppendFileTest {
   }
 
   @Test
-  void refusesToCreateAFileThatExists() throws Exception {
+  void createFailsIfFileExists() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "kept");
     StorageException e = assertThrows(StorageException.class, () -> AppendFile.create(path));
@@ -81,7 +81,7 @@ class AppendFileTest {
 
   @Test
   @EnabledIf("hasFullDevice")
-  void refusesEverythingAfterADiskWasFull() {
+  void rejectsAllOperationsAfterDiskFull() {
     Path full = Path.of("/dev/full");
     try (AppendFile file = AppendFile.open(full, 0)) {
       StorageException first =
@@ -95,7 +95,7 @@ class AppendFileTest {
   }
 
   @Test
-  void writesWhatIsStagedInOrderAndBeforeAnythingElse() throws Exception {
+  void writesStagedBytesInOrderBeforeOtherOperations() throws Exception {
     Path path = directory.resolve("log");
     CompositeByteBuf composite = Unpooled.compositeBuffer();
     composite.addComponent(true, utf8("cd")).addComponent(true, utf8("ef"));
@@ -120,7 +120,7 @@ class AppendFileTest {
 
   @Test
   @EnabledIf("hasFullDevice")
-  void refusesEverythingAfterWhatWasStagedCouldNotBeWritten() {
+  void rejectsAllOperationsAfterStagedWriteFails() {
     ByteBuf staged = utf8("a");
     try (AppendFile file = AppendFile.open(Path.of("/dev/full"), 0)) {
       file.stage(staged);
@@ -132,7 +132,7 @@ class AppendFileTest {
   }
 
   @Test
-  void readsAtPositionsAndNamesTheOneThatIsMissing() throws Exception {
+  void positionalReadPastEndNamesThePosition() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "abcdef");
     try (PositionedFile file = PositionedFile.open(path)) {
@@ -143,7 +143,9 @@ class AppendFileTest {
       assertEquals(0, file.read(ByteBuffer.allocate(9), 77));
       StorageException e =
           assertThrows(StorageException.class, () -> file.readFully(ByteBuffer.allocate(4), 4));
-      assertTrue(e.toString().endsWith("end at 6 (expected: >= 8)"), e.toString());
+      assertTrue(
+          e.toString().endsWith("unexpected end of file at position 6 (needed to read up to 8)"),
+          e.toString());
     }
   }
 
@@ -156,7 +158,7 @@ class AppendFileTest {
   }
 
   @Test
-  void anAppendThatFoundNoRoomCanBeUndone(@TempDir Path directory) throws Exception {
+  void appendThatRanOutOfSpaceCanBeUndone(@TempDir Path directory) throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     Path path = disk.root().resolve("log");
     try (AppendFile file = AppendFile.create(path)) {
@@ -171,8 +173,8 @@ class AppendFileTest {
       assertArrayEquals(new byte[] {1, 2, 7}, Files.readAllBytes(path));
       disk.failNth(1, FileOperation.of(FileOperation.Kind.FORCE), FaultyDisk.NO_SPACE);
       StorageException forced = assertThrows(StorageException.class, () -> file.force(true));
-      assertFalse(forced.isFull(), "what was written may be gone");
-      assertThrows(StorageException.class, file::unstage, "a failed force cannot be undone");
+      assertFalse(forced.isFull(), "data written before a failed fsync may be lost");
+      assertThrows(StorageException.class, file::unstage, "a failed fsync cannot be undone");
     }
   }
 }

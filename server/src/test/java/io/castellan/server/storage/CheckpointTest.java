@@ -15,7 +15,7 @@ class CheckpointTest {
   @TempDir Path directory;
 
   @Test
-  void replacesTheTextAsAWhole() {
+  void writeReplacesWholeText() {
     Checkpoint checkpoint = new Checkpoint(directory.resolve("epoch"));
     assertNull(checkpoint.read());
     checkpoint.write("a long first text");
@@ -25,7 +25,7 @@ class CheckpointTest {
   }
 
   @Test
-  void keepsTheOldTextWhenTheNewOneCannotBeWritten() throws Exception {
+  void keepsOldTextWhenWriteFails() throws Exception {
     Checkpoint checkpoint = new Checkpoint(directory.resolve("epoch"));
     checkpoint.write("1");
     Files.createDirectory(directory.resolve("epoch.tmp"));
@@ -35,17 +35,21 @@ class CheckpointTest {
   }
 
   @Test
-  void givesADirectoryToOneHolderAtATime() {
+  void directoryLockIsExclusive() {
     DirectoryLock held = DirectoryLock.acquire(directory, ".lock");
     StorageException e =
         assertThrows(StorageException.class, () -> DirectoryLock.acquire(directory, ".lock"));
-    assertEquals(directory + ": directory is in use: another process holds .lock", e.getMessage());
+    assertEquals(
+        directory
+            + ": directory is in use: another process holds .lock. Stop that process or configure"
+            + " another directory",
+        e.getMessage());
     held.close();
     DirectoryLock.acquire(directory, ".lock").close();
   }
 
   @Test
-  void deletesAndCreatesWhatIsThereOrNot() throws Exception {
+  void createAndDeleteAreIdempotent() throws Exception {
     Path nested = directory.resolve("a").resolve("b");
     Directories.create(nested);
     Directories.create(nested);

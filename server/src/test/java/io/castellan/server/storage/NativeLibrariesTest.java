@@ -27,7 +27,7 @@ class NativeLibrariesTest {
   @TempDir Path root;
 
   @Test
-  void usesAPrivateDirectoryInTheFirstCandidateThatWorksAndDeletesIt() throws Exception {
+  void extractsToPrivateDirectoryInFirstUsableCandidateAndDeletesIt() throws Exception {
     Path plainFile = Files.createFile(root.resolve("file"));
     Path denied = Files.createDirectory(root.resolve("denied"));
     Path good = Files.createDirectory(root.resolve("good"));
@@ -58,7 +58,7 @@ class NativeLibrariesTest {
   }
 
   @Test
-  void aLibraryThatCannotBeLoadedFailsTheCallerAndIsNotRetriedAtOnce() {
+  void loadFailureIsThrownAndNotRetriedImmediately() {
     AtomicInteger attempts = new AtomicInteger();
     NativeLibraries.Library library = new NativeLibraries.Library("test");
     for (int i = 0; i < 3; i++) {
@@ -79,9 +79,9 @@ class NativeLibrariesTest {
     assertEquals(1, attempts.get());
   }
 
-  /** In a new JVM, since a library is loaded once per process. */
+  /** Runs in a new JVM, because a library is loaded once per process. */
   @Test
-  void everyCodecWorksWithoutATemporaryDirectory() throws Exception {
+  void everyCodecWorksWithoutUsableTempDirectory() throws Exception {
     Path data = Files.createDirectory(root.resolve("data"));
     Process java =
         new ProcessBuilder(
@@ -125,7 +125,7 @@ class NativeLibrariesTest {
           System.out.println(codec + "=" + in.read());
         }
       }
-      Runtime.getRuntime().halt(0); // like a kill: no shutdown hook deletes anything
+      Runtime.getRuntime().halt(0); // like a kill, so no shutdown hook deletes anything
     }
   }
 }

@@ -5,14 +5,14 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
-/** Lets two engines shake hands without a socket. */
+/** Runs a TLS handshake between two engines without a socket. */
 final class Handshakes {
   private static final int BYTES = 1 << 16;
   private static final int ROUNDS = 100;
 
   private Handshakes() {}
 
-  /** Whether both come to an end. */
+  /** Returns whether both engines complete the handshake. */
   static boolean agree(SSLEngine one, SSLEngine other) {
     ByteBuffer toOther = ByteBuffer.allocate(BYTES);
     ByteBuffer toOne = ByteBuffer.allocate(BYTES);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Host name verification and the other TLS keys, from the configuration to the handshake. */
+/** Tests hostname verification and the other TLS keys, from the config through to the handshake. */
 class HostVerificationTest {
   private static final String FIPS = "zookeeper.fips-mode";
 
@@ -69,7 +69,7 @@ class HostVerificationTest {
   }
 
   @Test
-  void kafkaUsesTheJdkRules() {
+  void kafkaUsesJdkHostnameVerification() {
     for (String host : List.of("kafka.invalid", "KAFKA.invalid", "127.0.0.1", "0:0:0:0:0:0:0:2")) {
       assertTrue(accepts(kafka("ip"), host), host);
     }
@@ -89,7 +89,7 @@ class HostVerificationTest {
     assertTrue(accepts(zooKeeper("ip", FIPS, "true"), "kafka.invalid"));
     assertFalse(accepts(zooKeeper("ip", FIPS, "false"), "kafka.invalid"));
 
-    assertTrue(accepts(zooKeeper("ip"), "localhost"), "by the address of the name");
+    assertTrue(accepts(zooKeeper("ip"), "localhost"), "by the address that the name resolves to");
     assertFalse(accepts(zooKeeper("ip", FIPS, "true"), "localhost"));
     assertTrue(accepts(zooKeeper("ip", FIPS, "false"), "localhost"));
 
@@ -115,7 +115,7 @@ class HostVerificationTest {
   }
 
   @Test
-  void jcaKeysAreObeyedOrRefused() {
+  void jcaKeysAreAppliedOrRejected() {
     Map<String, String> valid =
         Map.of(
             "ssl.provider", "SunJSSE",
@@ -137,7 +137,7 @@ class HostVerificationTest {
   }
 
   @Test
-  void aKeystoreUpdateKeepsSubjectAndAlternativeNamesUnlessAllowed() {
+  void keystoreUpdateMustKeepSubjectAndSansUnlessAllowed() {
     TlsStore ip = kafka("ip").keys();
     TlsStore dns = kafka("dns").keys();
     KeystoreUpdate.check(ip, ip, new CertificateChanges(false, false));

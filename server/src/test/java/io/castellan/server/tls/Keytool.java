@@ -9,9 +9,9 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.util.List;
 
-/** Makes key stores as an operator does. */
+/** Creates test key stores with the JDK's keytool. */
 public final class Keytool {
-  /** Of every store. */
+  /** The password of every store. */
   public static final String PASSWORD = "changeit";
 
   static final String ALIAS = "own";
@@ -19,9 +19,10 @@ public final class Keytool {
   private Keytool() {}
 
   /**
-   * A PKCS #12 store with one key, whose certificate vouches for itself.
+   * Creates a PKCS #12 store with one key and a self-signed certificate.
    *
-   * @param names in keytool's notation, such as {@code dns:localhost}; empty for none
+   * @param names the subject alternative names in keytool's notation, such as {@code
+   *     dns:localhost}; empty for none
    */
   public static Path make(Path file, String subject, String names) throws Exception {
     List<String> command =

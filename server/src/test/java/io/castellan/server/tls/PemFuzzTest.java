@@ -22,9 +22,10 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.PBEParameterSpec;
 
 /**
- * PEM keys and certificates. {@link Stores} turns only checked exceptions into a config error.
+ * Fuzzes the PEM parser, which may throw only checked exceptions because {@link Stores} turns only
+ * those into config errors.
  *
- * <p>Input: PEM text, or a byte that selects a label followed by the DER bytes of that block.
+ * <p>The input is PEM text, or a byte that selects a label followed by the DER bytes of that block.
  */
 class PemFuzzTest implements FuzzTarget {
   private static final List<String> LABELS =

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A second handshake on a connection to an echo server behind a {@link TlsPort}. */
+/** Tests a second handshake on a connection to an echo server behind a {@link TlsPort}. */
 class RenegotiationTest {
   @TempDir private static Path directory;
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());

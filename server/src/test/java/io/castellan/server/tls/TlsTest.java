@@ -28,7 +28,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Key stores of every kind open, and each mistake is told in one line. */
+/**
+ * Checks that every kind of key store loads, and that each config error is reported in one line.
+ */
 class TlsTest {
   private static final TlsStore NONE = new TlsStore("ssl.trustStore", "", "", "", "", "", "");
 
@@ -104,7 +106,7 @@ class TlsTest {
     return Files.writeString(directory.resolve("own" + password + ".pem"), text);
   }
 
-  /** A client that trusts the certificate shakes hands with a server that has its key. */
+  /** Returns whether a client and a server with these configs complete a handshake. */
   private static boolean agree(TlsSettings server, TlsSettings client, String host) {
     EmbeddedChannel accepted = new EmbeddedChannel();
     SslHandler ours = Tls.open(server).accepted(accepted);
@@ -113,7 +115,7 @@ class TlsTest {
   }
 
   @Test
-  void keysAndTrustComeFromEveryKindOfStore() throws Exception {
+  void loadsJksPkcs12AndPemStores() throws Exception {
     TlsStore trust = new TlsStore("t", pem("").toString(), "", "", "", "", "");
     TlsSettings client = settings(NONE, trust);
 
@@ -129,7 +131,7 @@ class TlsTest {
   }
 
   @Test
-  void certificatesOfOtherHostsAreRefused() throws Exception {
+  void rejectsCertificateOfAnotherHost() throws Exception {
     TlsSettings server = settings(keys(p12, "", Keytool.PASSWORD), NONE);
     TlsSettings client = settings(NONE, new TlsStore("t", pem("").toString(), "", "", "", "", ""));
 
@@ -139,7 +141,7 @@ class TlsTest {
   }
 
   @Test
-  void namesMatchAsBrowsersMatchThem() throws Exception {
+  void matchesWildcardAndIpAlternativeNames() throws Exception {
     X509Certificate named = (X509Certificate) Keytool.open(p12).getCertificate(Keytool.ALIAS);
 
     for (String host : List.of("a.example.org", "A.EXAMPLE.com", "a.example.com.", "10.0.0.1")) {
@@ -151,7 +153,7 @@ class TlsTest {
   }
 
   @Test
-  void eachMistakeNamesItsKeyAndFile() throws Exception {
+  void errorsNameConfigKeyAndFile() throws Exception {
     Path missing = directory.resolve("missing.jks");
     Path noKey = Files.writeString(directory.resolve("empty.pem"), "nothing");
 
@@ -165,7 +167,7 @@ class TlsTest {
     assertRefused(
         "ssl.keyStore.location: "
             + noKey
-            + " (no certificate (expected: -----BEGIN CERTIFICATE-----))",
+            + " (no certificate found; a -----BEGIN CERTIFICATE----- block is required)",
         keys(noKey, "", ""));
     assertRefused(
         "ssl.keyStore.passwordPath: " + missing + " (no such file)",
@@ -186,7 +188,7 @@ class TlsTest {
   }
 
   @Test
-  void tellsOnceThatAStoreHasChanged() throws Exception {
+  void reportsStoreFileChangeOnce() throws Exception {
     Path file = Files.writeString(directory.resolve("watched.pem"), "one");
     StoreFiles files = new StoreFiles(settings(keys(file, "", ""), NONE), 0);
 

@@ -18,15 +18,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client of a server in the same process, where both ends share one event loop. */
+/** Tests the client against a server in the same process, where both ends share one event loop. */
 class InProcessClientTest implements SessionListener {
-  /** So long that no ping flushes a forgotten request during the test. */
+  /** Long enough that no ping flushes a stuck request during the test. */
   private static final int SESSION_TIMEOUT_MS = 600_000;
 
   @TempDir Path dir;
 
   @Test
-  void requestsThatWaitForTheSessionOrForEarlierResponsesAreSent() throws Exception {
+  void sendsRequestsQueuedBehindSessionSetupOrInFlightLimit() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.toString(),
@@ -47,7 +47,7 @@ class InProcessClientTest implements SessionListener {
                 Runnable::run,
                 this)) {
       for (int round = 0; round < 10; round++) {
-        // Submitted on the event loop, so that all of them wait before the first is sent.
+        // Submitted on the event loop, so that all are queued before the first is sent.
         server
             .localEventLoops()
             .execute(

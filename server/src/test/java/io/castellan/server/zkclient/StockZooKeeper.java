@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** A stock standalone server inside the test's process, on a free loopback port. */
+/** A standalone Apache ZooKeeper server inside the test's process, on a free loopback port. */
 public final class StockZooKeeper implements AutoCloseable {
   private static final int TICK_MS = 200;
 
@@ -22,12 +22,12 @@ public final class StockZooKeeper implements AutoCloseable {
     start();
   }
 
-  /** Where it listens. */
+  /** Returns the client address. */
   public InetSocketAddress address() {
     return address;
   }
 
-  /** End a session as if its client had been silent for too long. */
+  /** Expires a session as if it had timed out. */
   public void expire(long sessionId) {
     server.closeSession(sessionId);
   }
@@ -40,18 +40,18 @@ public final class StockZooKeeper implements AutoCloseable {
         .forEach(this::expire);
   }
 
-  /** Break every connection; sessions live on. */
+  /** Closes every connection without ending its session. */
   public void dropConnections() {
     connections.getConnections().forEach(c -> c.close(null));
   }
 
-  /** Stop the server and start it again on the same port and data. */
+  /** Restarts the server with the same port and data. */
   public void restart() throws IOException {
     close();
     start();
   }
 
-  /** Start again after {@link #close}, on the same port and data. */
+  /** Starts the server. After {@link #close}, it reuses the same port and data. */
   public void start() throws IOException {
     try {
       server = new ZooKeeperServer(dir.toFile(), dir.toFile(), TICK_MS);

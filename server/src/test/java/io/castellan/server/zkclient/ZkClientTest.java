@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client against a stock server. */
+/** Tests the client against an Apache ZooKeeper server. */
 final class ZkClientTest {
   private static final int SESSION_MS = 4000;
 
@@ -81,7 +81,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void carriesOutAllOfAMultiOrNothing() throws Exception {
+  void multiIsAtomic() throws Exception {
     List<ZkWrite> writes =
         List.of(
             new ZkWrite.CreateNode("/m", null, Acl.OPEN, CreateMode.PERSISTENT),
@@ -113,7 +113,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void keepsPathsOfAChrootApart() throws Exception {
+  void translatesPathsUnderChroot() throws Exception {
     try (ZkClient inner = open("/x/y")) {
       CompletableFuture<KeeperError> made = new CompletableFuture<>();
       inner.createChroot(Acl.OPEN, made::complete);
@@ -127,7 +127,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void tellsOfChangesOnceAndAfterTheReply() throws Exception {
+  void watchesFireOnceAndAfterTheResponse() throws Exception {
     call(done -> client.exists("/w", true, done::accept));
     create(client, "/w", CreateMode.PERSISTENT);
     assertEquals("NODE_CREATED /w", recorder.next("NODE_"));
@@ -141,7 +141,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void takesItsSessionAndWatchesToTheNextConnection() throws Exception {
+  void restoresSessionAndWatchesAfterReconnect() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     call(done -> client.getData("/e", true, done::accept));
     call(done -> client.exists("/later", true, done::accept));
@@ -161,7 +161,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void survivesARestartOfTheServer() throws Exception {
+  void survivesServerRestart() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     long session = client.sessionId();
     server.restart();
@@ -170,7 +170,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void startsANewSessionWhenItsOwnHasExpired() throws Exception {
+  void startsNewSessionAfterExpiry() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     long session = client.sessionId();
     recorder.next("CONNECTED");
@@ -183,7 +183,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void refusesWhatWasSubmittedBeforeTheExpiryWasKnown() throws Exception {
+  void rejectsOperationSubmittedBeforeExpiryWasDelivered() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     CompletableFuture<KeeperError> late = new CompletableFuture<>();
@@ -206,7 +206,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void keepsAnIdleSessionAlive() throws Exception {
+  void keepsIdleSessionAlive() throws Exception {
     try (ZkClient brief = open("", 600)) {
       create(brief, "/brief", CreateMode.EPHEMERAL);
       long session = brief.sessionId();
@@ -219,9 +219,9 @@ final class ZkClientTest {
         KeeperError.NO_NODE, call(done -> client.exists("/brief", false, done::accept)).error());
   }
 
-  /** Whoever stood still himself, on a busy machine, has not been left without an answer. */
+  /** A pause of the client's own process must not be mistaken for an unresponsive server. */
   @Test
-  void keepsItsConnectionWhenItWasHeldUpItself() throws Exception {
+  void keepsConnectionAfterClientPause() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
     CompletableFuture<Void> heldUp = new CompletableFuture<>();
@@ -251,9 +251,12 @@ final class ZkClientTest {
     }
   }
 
-  /** A server whose users are being changed must not cost a broker its place for good. */
+  /**
+   * A temporary login failure while the server's users are changed must not disconnect a broker
+   * permanently.
+   */
   @Test
-  void logsInAgainWhereItWasKnownBefore() throws Exception {
+  void retriesFailedLoginAfterEarlierSuccess() throws Exception {
     PlainlyKnown login = new PlainlyKnown();
     ZkSettings settings = new ZkSettings("", SESSION_MS).withLogin(login);
     try (ZkClient ann =
@@ -267,7 +270,7 @@ final class ZkClientTest {
     }
   }
 
-  /** To a server without SASL: what is not complete at once is refused. */
+  /** A login for a server without SASL, which succeeds only if it is complete immediately. */
   private static final class PlainlyKnown implements SaslLogin {
     final AtomicInteger refusals = new AtomicInteger();
 
@@ -293,9 +296,11 @@ final class ZkClientTest {
     }
   }
 
-  /** Even of one that is not dead: it connects again when its session moves away from it. */
+  /**
+   * This works even if the previous client is still alive and reconnects when its session is moved.
+   */
   @Test
-  void closesTheSessionOfAPredecessorFirst() throws Exception {
+  void closesPreviousProcessSessionFirst() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     SessionKey key = requireNonNull(SessionKey.fromLine(recorder.lastKey.toLine()));
@@ -318,7 +323,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void saysWhetherItsSessionHasEnded() throws Exception {
+  void reportsWhetherServerConfirmedSessionClose() throws Exception {
     ZkSettings settings = new ZkSettings("", SESSION_MS);
     ZkServers servers = ZkServers.tcp(transport, List.of(server.address()));
     ZkClient other = ZkClient.start(servers, settings, lane, recorder);
@@ -331,14 +336,14 @@ final class ZkClientTest {
   }
 
   @Test
-  void readsOnlyWhatIsASessionKey() {
+  void rejectsMalformedSessionCredentials() {
     for (String bad : List.of("", "x y", "1234 00", "00000000000000000 " + "00".repeat(16))) {
       assertNull(SessionKey.fromLine(bad), bad);
     }
   }
 
   @Test
-  void refusesARequestForWhichServersCloseTheConnection() throws Exception {
+  void rejectsOversizedRequestWithoutSendingIt() throws Exception {
     byte[] tooMuch = new byte[ZkSettings.DEFAULT_MAX_SENT_BYTES];
     assertEquals(
         KeeperError.MARSHALLING_ERROR,
@@ -371,7 +376,7 @@ final class ZkClientTest {
     return answer.get(10, TimeUnit.SECONDS);
   }
 
-  /** Run an operation until it was not cut off by a lost connection, and wait for its outcome. */
+  /** Runs an operation and returns its result, retrying on connection loss. */
   private static ZkResult<?> call(Consumer<Consumer<ZkResult<?>>> operation) throws Exception {
     while (true) {
       CompletableFuture<ZkResult<?>> answer = new CompletableFuture<>();
@@ -387,16 +392,16 @@ final class ZkClientTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Keeps what the client tells, in order. */
+  /** Records the client's notifications in order. */
   private final class Recorder implements SessionListener {
     volatile SessionKey lastKey = new SessionKey(0, new byte[16]);
     private final BlockingQueue<String> told = new ArrayBlockingQueue<>(1000);
 
-    /** The next thing told that starts with a prefix. */
+    /** Returns the next notification that starts with a prefix. */
     String next(String prefix) throws InterruptedException {
       while (true) {
         String next = told.poll(10, TimeUnit.SECONDS);
-        assertTrue(next != null, "nothing told: " + prefix);
+        assertTrue(next != null, "no notification received: " + prefix);
         if (next.startsWith(prefix)) {
           return next;
         }

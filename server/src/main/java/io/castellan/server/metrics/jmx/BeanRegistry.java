@@ -12,26 +12,26 @@ import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The beans that one part of the server has registered. Owned by one lane. */
+/** Tracks the MBeans that one component has registered. Owned by one lane. */
 public final class BeanRegistry {
   private static final Logger log = LoggerFactory.getLogger(BeanRegistry.class);
 
   private final Set<ObjectName> registered = new LinkedHashSet<>();
 
   /**
-   * Whether there is an MBean server, made by the agent that {@code com.sun.management.jmxremote}
-   * starts, a client that attaches to the process, or a Java agent. Takes less than a microsecond.
+   * Returns whether an MBean server exists, created by the {@code com.sun.management.jmxremote}
+   * agent, an attached client or a Java agent. The check is very cheap.
    */
   public static boolean isWanted() {
     return !MBeanServerFactory.findMBeanServer(null).isEmpty();
   }
 
-  /** Whether a bean of this name is registered here. */
+  /** Returns whether this registry has registered an MBean with this name. */
   public boolean has(ObjectName name) {
     return registered.contains(name);
   }
 
-  /** Show a bean, unless one of its name is there. Only where beans are wanted. */
+  /** Registers an MBean unless its name is already registered. Call only if JMX is active. */
   public void register(ObjectName name, DynamicMBean bean) {
     if (registered.contains(name)) {
       return;
@@ -40,11 +40,11 @@ public final class BeanRegistry {
       ManagementFactory.getPlatformMBeanServer().registerMBean(bean, name);
       registered.add(name);
     } catch (JMException e) {
-      log.warn("jmx bean could not be registered name={}: {}", name, e.toString());
+      log.warn("Failed to register MBean name={}: {}", name, e.toString());
     }
   }
 
-  /** Take a bean away, if it is there. */
+  /** Unregisters an MBean if it is registered. */
   public void unregister(ObjectName name) {
     if (!registered.remove(name)) {
       return;
@@ -52,13 +52,13 @@ public final class BeanRegistry {
     try {
       ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);
     } catch (InstanceNotFoundException gone) {
-      log.debug("jmx bean was gone already name={}", name);
+      log.debug("MBean was already unregistered name={}", name);
     } catch (JMException e) {
-      log.warn("jmx bean could not be unregistered name={}: {}", name, e.toString());
+      log.warn("Failed to unregister MBean name={}: {}", name, e.toString());
     }
   }
 
-  /** Take all of them away. */
+  /** Unregisters all MBeans of this registry. */
   public void clear() {
     List.copyOf(registered).forEach(this::unregister);
   }

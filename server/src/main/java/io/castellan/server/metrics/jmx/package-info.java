@@ -1,10 +1,10 @@
 /**
- * What both worlds show to JMX clients by: beans that are made of functions, and their way to the
- * platform's MBean server.
+ * JMX support shared by ZooKeeper and the broker: registration of MBeans with the platform MBean
+ * server.
  *
- * <p>JMX itself is not free: the MBean server takes some 200 ms of a processor and 6 MB of memory,
- * and most servers are never asked. So it is never made here; {@link
- * io.castellan.server.metrics.jmx.BeanRegistry#isWanted} tells whether somebody else has made it.
+ * <p>Creating the MBean server costs startup time and memory, and most servers are never queried.
+ * It is therefore never created here; {@link io.castellan.server.metrics.jmx.BeanRegistry#isWanted}
+ * reports whether something else has created it.
  */
 @NullMarked
 package io.castellan.server.metrics.jmx;
