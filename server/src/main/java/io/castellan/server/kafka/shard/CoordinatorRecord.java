@@ -4,10 +4,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of an internal topic.
+ * A record of a coordinator's internal topic.
  *
- * @param key with its leading version
- * @param value with its leading version; null deletes the key
+ * @param key the serialized key, including its leading version
+ * @param value the serialized value, including its leading version; null for a tombstone
  */
 public record CoordinatorRecord(byte[] key, byte @Nullable [] value) {
   @Override

@@ -7,29 +7,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a shard wants done after an event: answers to give and records to append. Filled by the
- * shard, carried out by the runtime, on one lane.
+ * The output of a coordinator shard for one event: responses to send and records to append. The
+ * shard fills it and the runtime applies it, both on the same lane.
  */
 public final class Effects {
 
-  /** What follows once records are committed, or could not be. */
+  /** The continuation that runs when an append is committed or fails. */
   public interface Committed {
     /**
-     * @param error {@link ErrorCode#NONE}, or why the records are not in the log
-     * @param nowMs the time now, milliseconds
-     * @param next the effects that follow
+     * Handles the result of the append.
+     *
+     * @param error {@link ErrorCode#NONE}, or the append error
+     * @param next collects any further effects
      */
     void onCommitted(ErrorCode error, long nowMs, Effects next);
   }
 
-  /** A producer in whose transaction records are written. */
+  /** The producer id and epoch of a transactional append. */
   public record Producer(long id, short epoch) {}
 
   /**
-   * Records that go into the log as one batch.
+   * Records that are appended as one batch.
    *
-   * @param producer whose transaction they belong to: they count, and are {@link Shard#replay
-   *     replayed}, when it is committed; null for records that count at once
+   * @param producer the transactional producer, in which case the records are {@link Shard#replay
+   *     replayed} when the transaction commits; null for a non-transactional append
    */
   public record Append(
       List<CoordinatorRecord> records, @Nullable Producer producer, Committed whenCommitted) {}
@@ -37,37 +38,37 @@ public final class Effects {
   private final List<Runnable> answers = new ArrayList<>();
   private final List<Append> appends = new ArrayList<>();
 
-  /** Give an answer. */
+  /** Queues a response for the callback. */
   public <R> void answer(Consumer<R> to, R result) {
     answers.add(() -> to.accept(result));
   }
 
-  /** Give answers that were held back. */
+  /** Queues responses that were collected in another instance. */
   public void addAnswers(Effects held) {
     answers.addAll(held.answers);
   }
 
-  /** Append records, then go on. */
+  /** Queues a non-transactional append and its continuation. */
   public void append(List<CoordinatorRecord> records, Committed whenCommitted) {
     appends.add(new Append(records, null, whenCommitted));
   }
 
   /**
-   * Append records, then go on.
+   * Queues an append and its continuation.
    *
-   * @param producer whose transaction they belong to; null for none
+   * @param producer the transactional producer; null for a non-transactional append
    */
   public void append(
       List<CoordinatorRecord> records, @Nullable Producer producer, Committed whenCommitted) {
     appends.add(new Append(records, producer, whenCommitted));
   }
 
-  /** The answers, in the order in which they were decided. */
+  /** Returns the queued responses, in order. */
   public List<Runnable> answers() {
     return answers;
   }
 
-  /** The appends, in the order in which they were decided. */
+  /** Returns the queued appends, in order. */
   public List<Append> appends() {
     return appends;
   }

@@ -5,16 +5,20 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 /**
- * Leads a request to the shard of its group, or of its transactional id. From any thread.
+ * Routes a request to the coordinator shard of its key, such as a group id or transactional id.
+ * Thread-safe.
  *
- * @param <S> what the shards are
+ * @param <S> the shard type
  */
 public final class KeyedShards<S extends Shard> {
   private final ShardRuntime<S> runtime;
   private final IntSupplier partitionCount;
 
   /**
-   * @param partitionCount how many partitions the shards' topic has; 0 while it does not exist
+   * Creates a router.
+   *
+   * @param partitionCount supplies the partition count of the internal topic; 0 while the topic
+   *     does not exist
    */
   public KeyedShards(ShardRuntime<S> runtime, IntSupplier partitionCount) {
     this.runtime = runtime;
@@ -22,10 +26,9 @@ public final class KeyedShards<S extends Shard> {
   }
 
   /**
-   * The partition of a key: the same on every broker of any make. It is the hash's distance from 0,
-   * not its lower bits as elsewhere in stock; the lowest int counts as 0.
-   *
-   * @param partitionCount how many partitions the topic has
+   * Returns the internal topic partition for a key, as Apache Kafka computes it. It uses the
+   * absolute value of the hash, with {@code Integer.MIN_VALUE} as 0, and not the sign-bit mask that
+   * Apache Kafka uses elsewhere.
    */
   public static int partitionOf(String key, int partitionCount) {
     int hash = key.hashCode();
@@ -33,9 +36,10 @@ public final class KeyedShards<S extends Shard> {
   }
 
   /**
-   * Put a request to the shard of a key.
+   * Submits a task to the shard of a key.
    *
-   * @param refused told instead why this broker cannot; see {@link ShardRuntime#submit}
+   * @param refused called instead of the task if this broker cannot run it; see {@link
+   *     ShardRuntime#submit}
    */
   public void submit(String key, ShardRuntime.Task<S> task, Consumer<ErrorCode> refused) {
     int count = partitionCount.getAsInt();
@@ -46,7 +50,7 @@ public final class KeyedShards<S extends Shard> {
     }
   }
 
-  /** The same for a brief request; see {@link ShardRuntime#submitBrief}. */
+  /** Submits a short task to the shard of a key; see {@link ShardRuntime#submitBrief}. */
   public void submitBrief(String key, ShardRuntime.Task<S> task, Consumer<ErrorCode> refused) {
     int count = partitionCount.getAsInt();
     if (count == 0) {
@@ -57,8 +61,9 @@ public final class KeyedShards<S extends Shard> {
   }
 
   /**
-   * See {@link ShardRuntime#goOn}. A broker that has just started may have shards before it knows
-   * how many there are; then each is asked, and those that did not begin it must pass over it.
+   * Continues an operation on the shard of a key; see {@link ShardRuntime#goOn}. A broker that has
+   * just started may have loaded shards before it knows the partition count. The task then runs on
+   * every shard, and shards that did not start the operation must ignore it.
    */
   public void goOn(String key, ShardRuntime.Task<S> task) {
     int count = partitionCount.getAsInt();
@@ -69,7 +74,7 @@ public final class KeyedShards<S extends Shard> {
     }
   }
 
-  /** See {@link ShardRuntime#forEach}. */
+  /** Runs a task on every loaded shard; see {@link ShardRuntime#forEach}. */
   public void forEach(ShardRuntime.Task<S> task, Consumer<ErrorCode> whenSeen) {
     runtime.forEach(task, whenSeen);
   }

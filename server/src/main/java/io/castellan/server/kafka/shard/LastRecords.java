@@ -14,20 +14,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last record of every key, without those that were deleted. Kept as blocks, which hold some
- * thousands of records each:
+ * The latest record of every key, excluding deleted keys. Serialized as blocks of a few thousand
+ * records:
  *
  * <pre>
  * keyLength int32 | valueLength int32 | timestamp int64 | key | value
  * </pre>
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 final class LastRecords implements RecordSink {
-  /** A block is full from here on; so it is larger by one record at most. */
+  /** The size at which a block is closed. A block exceeds it by at most one record. */
   private static final int BLOCK_BYTES = 128 * 1024;
 
-  /** What a record takes in memory beside its bytes. */
+  /** The estimated heap overhead per record. */
   private static final int OVERHEAD_BYTES = 140;
 
   private final Map<Bytes, Value> values = new HashMap<>();
@@ -35,15 +35,16 @@ final class LastRecords implements RecordSink {
   private final BooleanSupplier isOver;
   private long sizeInBytes;
 
-  /** How far a log was read. */
+  /** The offset up to which a log was read completely, and the number of records read. */
   record Reach(long offset, long recordCount) {}
 
   private record Value(long timestampMs, Bytes bytes) {}
 
   /**
-   * @param maxBytes how much memory they may take, about; one more record then fails with a {@link
-   *     CancellationException}
-   * @param isOver asked at every record, which then fails alike
+   * Creates an empty collection.
+   *
+   * @param maxBytes the approximate heap limit; exceeding it throws a {@link CancellationException}
+   * @param isOver checked for every record; true also throws a {@link CancellationException}
    */
   LastRecords(long maxBytes, BooleanSupplier isOver) {
     this.maxBytes = maxBytes;
@@ -51,15 +52,15 @@ final class LastRecords implements RecordSink {
   }
 
   /**
-   * Reads a log up to the first transaction that is open. What comes after that may be in it, too:
-   * whoever goes on from there meets it again.
+   * Reads a log up to its first open transaction. Later records may be included too; a reader that
+   * continues from the returned offset replays them again.
    *
-   * @return the offset up to which nothing is missing, and how many records there were
+   * @return the offset up to which all records are included, and the number of records read
    */
   Reach follow(ShardLog log, int partition, long from) {
     ShardLoader loader = new ShardLoader(this);
     long[] until = {from};
-    log.read( // if it fails half-way, what came until then is as good
+    log.read( // if the read fails partway, the records read so far are still valid
         partition,
         from,
         Isolation.COMMITTED,
@@ -72,7 +73,7 @@ final class LastRecords implements RecordSink {
     return new Reach(until[0], loader.recordCount());
   }
 
-  /** How many there are. */
+  /** Returns the number of keys. */
   int count() {
     return values.size();
   }
@@ -80,7 +81,7 @@ final class LastRecords implements RecordSink {
   @Override
   public void replay(long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
     if (isOver.getAsBoolean()) {
-      throw new CancellationException("the checkpoints are being closed");
+      throw new CancellationException("the checkpoint store is closing");
     }
     Bytes name = Bytes.copyOf(key);
     Value before =
@@ -94,7 +95,8 @@ final class LastRecords implements RecordSink {
       sizeInBytes += sizeOf(name, value.remaining());
     }
     if (sizeInBytes > maxBytes) {
-      throw new CancellationException("more than " + maxBytes + " bytes of last records");
+      throw new CancellationException(
+          "the latest records exceed the limit of " + maxBytes + " bytes");
     }
   }
 
@@ -102,7 +104,7 @@ final class LastRecords implements RecordSink {
     return (long) key.size() + valueBytes + OVERHEAD_BYTES;
   }
 
-  /** Hands them out, block by block. */
+  /** Serializes the records and passes each block to the sink. */
   void forEachBlock(Consumer<byte[]> sink) {
     ByteBuf block = Unpooled.buffer(BLOCK_BYTES);
     values.forEach(
@@ -121,9 +123,9 @@ final class LastRecords implements RecordSink {
   }
 
   /**
-   * Reads a block.
+   * Replays the records of a serialized block.
    *
-   * @throws IndexOutOfBoundsException or another exception when it is damaged
+   * @throws IndexOutOfBoundsException or another runtime exception if the block is corrupt
    */
   static void read(byte[] block, RecordSink sink) {
     ByteBuffer in = ByteBuffer.wrap(block);

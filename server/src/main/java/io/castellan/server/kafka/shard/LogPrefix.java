@@ -3,13 +3,13 @@ package io.castellan.server.kafka.shard;
 import io.castellan.kafka.protocol.Uuid;
 
 /**
- * Which log it is, up to an offset. Two logs of one topic id whose last records before an offset
- * were written in the same leader epoch are the same up to there (KIP-101), but for what was
- * compacted since; so what was derived from one holds for the other.
+ * Identifies the contents of a log up to an offset. Two logs with the same topic id whose last
+ * record before the offset has the same leader epoch are identical up to there (KIP-101), apart
+ * from compaction. State derived from one is therefore valid for the other.
  *
  * @param topicId never zero
- * @param startOffset where the log starts
- * @param leaderEpoch that wrote the record before {@code offset}, or the last one before it
- * @param offset where the prefix ends, exclusive
+ * @param startOffset the log start offset
+ * @param leaderEpoch the leader epoch of the last record before {@code offset}
+ * @param offset the end of the prefix, exclusive
  */
 public record LogPrefix(Uuid topicId, long startOffset, int leaderEpoch, long offset) {}

@@ -10,26 +10,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of transactions whose end has not been met, by their producer: they count once the COMMIT
- * marker is there, and never after an ABORT. Used by one thread at a time.
+ * Buffers the records of open transactions by producer id. They are applied on a COMMIT marker and
+ * discarded on an ABORT marker. Used by one thread at a time.
  *
- * <p>Of two records of one key the later in the log counts, whenever the earlier one's transaction
- * ends: compaction keeps only the later, and what a log says must not depend on whether it was
- * compacted. So whoever writes or reads a record that counts at once says so by {@link #onCounted}.
+ * <p>Of two records with the same key, the one with the higher offset wins, regardless of when the
+ * other's transaction commits. Compaction keeps only that record, and the replayed state must not
+ * depend on whether the log was compacted. Non-transactional records must therefore be reported
+ * with {@link #onCounted}.
  */
 final class OpenTransactions implements PendingRecords {
 
-  /** A key that transactions have written to. */
+  /** The state of a key that open transactions have written. */
   private static final class Key {
     final Bytes name;
 
-    /** How many records of open transactions have it. */
+    /** The number of pending records with this key. */
     int pending;
 
-    /** Where the last of those stands. */
+    /** The offset of the latest pending record. */
     long pendingOffset = -1;
 
-    /** Where its last record stands that counts. */
+    /** The offset of the latest applied record. */
     long countedOffset = -1;
 
     Key(Bytes name) {
@@ -41,15 +42,15 @@ final class OpenTransactions implements PendingRecords {
 
   private final Map<Long, ArrayDeque<Pending>> byProducer = new HashMap<>();
 
-  /** Those that a transaction may change. */
+  /** The keys whose value an open transaction may still change. */
   private final Map<Bytes, Key> keys = new HashMap<>();
 
-  /** A record of a transaction, at an offset. */
+  /** Adds a transactional record. */
   void add(long producerId, long offset, CoordinatorRecord record, long timestampMs) {
     add(producerId, offset, Bytes.wrap(record.key()), record.value(), timestampMs);
   }
 
-  /** A record of a transaction, at an offset. The bytes are copied. */
+  /** Adds a transactional record, copying its key and value. */
   void add(
       long producerId, long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
     add(producerId, offset, Bytes.copyOf(key), value == null ? null : copy(value), timestampMs);
@@ -65,7 +66,9 @@ final class OpenTransactions implements PendingRecords {
         .add(new Pending(offset, key, value, timestampMs));
   }
 
-  /** A record outside of any transaction, at an offset: what pends of its key is out of date. */
+  /**
+   * Reports a non-transactional record, which supersedes earlier pending records with the same key.
+   */
   void onCounted(long offset, Bytes name) {
     Key key = keys.get(name);
     if (key != null) {
@@ -86,13 +89,13 @@ final class OpenTransactions implements PendingRecords {
   }
 
   /**
-   * A transaction has ended.
+   * Completes a producer's transaction.
    *
-   * @param markerOffset where its marker stands: what the producer wrote after that belongs to its
-   *     next transaction
-   * @param committed whether its records count
-   * @param sink gets them, in order
-   * @return how many it got
+   * @param markerOffset the offset of the marker; later records belong to the producer's next
+   *     transaction
+   * @param committed whether the transaction was committed
+   * @param sink receives the committed records in order
+   * @return the number of records passed to the sink
    */
   int end(long producerId, long markerOffset, boolean committed, RecordSink sink) {
     ArrayDeque<Pending> pending = byProducer.get(producerId);
@@ -122,7 +125,7 @@ final class OpenTransactions implements PendingRecords {
     return count;
   }
 
-  /** Whether there are none. */
+  /** Returns whether no transaction is open. */
   boolean isEmpty() {
     return byProducer.isEmpty();
   }

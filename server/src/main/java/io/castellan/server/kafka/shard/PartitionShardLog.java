@@ -22,14 +22,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The partitions of an internal topic that this broker leads. */
+/** The coordinator log backed by this broker's partitions of an internal topic. */
 public final class PartitionShardLog implements ShardLog {
   private static final Logger log = LoggerFactory.getLogger(PartitionShardLog.class);
 
-  /** More at once is no faster, and makes the heap of a broker that starts grow by as much. */
+  /** Larger reads are no faster and increase heap usage during startup. */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
-  /** The JVM keeps a buffer of this size outside the heap for each thread that reads. */
+  /**
+   * The size of each file read. The JVM keeps an off-heap buffer of this size for each reading
+   * thread.
+   */
   private static final int STEP_BYTES = 256 * 1024;
 
   private final String topic;
@@ -39,10 +42,11 @@ public final class PartitionShardLog implements ShardLog {
   private final int loadBufferBytes;
 
   /**
-   * @param acks what an append waits for, {@code offsets.commit.required.acks}
-   * @param timeoutMs how long an append may take to be committed, {@code offsets.commit.timeout.ms}
-   * @param loadBufferBytes how much of a log is read at once at most, {@code
-   *     offsets.load.buffer.size}
+   * Creates the log of an internal topic.
+   *
+   * @param acks the required acks, {@code offsets.commit.required.acks}
+   * @param timeoutMs the append timeout, {@code offsets.commit.timeout.ms}
+   * @param loadBufferBytes the maximum size of one read, {@code offsets.load.buffer.size}
    */
   public PartitionShardLog(
       String topic, PartitionTable partitions, short acks, int timeoutMs, int loadBufferBytes) {
@@ -93,19 +97,28 @@ public final class PartitionShardLog implements ShardLog {
         }
         LogSlice slice = read.slice();
         if (slice == null) {
-          return ErrorCode.NONE; // what is left was compacted away
+          return ErrorCode.NONE; // the remaining records were removed by compaction
         }
         long next = hand(slice, buffer.clear(), offset, sink);
-        // A damaged batch may say anything of its last offset.
+        // A corrupt batch may have an arbitrary last offset.
         if (next <= offset || (next > end && next > proxy.view().logEndOffset())) {
-          throw new IOException("next offset: " + next + " (expected: after " + offset + ")");
+          throw new IOException(
+              "Corrupt batch: next offset "
+                  + next
+                  + " is beyond the log end or not after the read offset ("
+                  + offset
+                  + ")");
         }
         offset = next;
       }
       return ErrorCode.NONE;
     } catch (IOException | InvalidRecordException | StorageException e) {
       log.error(
-          "cannot read what a coordinator goes by topic={} partition={}", topic, partition, e);
+          "Failed to read the coordinator log; check the log directory for disk errors topic={}"
+              + " partition={}",
+          topic,
+          partition,
+          e);
       return ErrorCode.KAFKA_STORAGE_ERROR;
     } finally {
       buffer.release();
@@ -145,7 +158,7 @@ public final class PartitionShardLog implements ShardLog {
         : new LogPrefix(topicId, view.logStartOffset(), view.leaderEpochOf(offset - 1), offset);
   }
 
-  /** Hands the whole batches of a slice over, and returns the offset after them. */
+  /** Passes the complete batches of a slice to the sink and returns the offset after them. */
   private static long hand(LogSlice slice, ByteBuf buffer, long offset, BatchSink sink)
       throws IOException, InvalidRecordException {
     try {

@@ -3,11 +3,11 @@ package io.castellan.server.kafka.shard;
 import io.castellan.kafka.protocol.Bytes;
 import java.util.Set;
 
-/** What transactions have written into a partition that have not ended there. On its lane. */
+/** A view of the keys written by a partition's open transactions. Used on the shard's lane. */
 public interface PendingRecords {
-  /** No transaction is open. */
+  /** A view with no open transactions. */
   PendingRecords NONE = Set::of;
 
-  /** The keys whose values they may change any moment, as they are at any time. */
+  /** Returns a live view of the keys whose value changes if an open transaction commits. */
   Set<Bytes> keys();
 }

@@ -8,16 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a shard those records of a log that it can read. The others are passed over as if they had
- * never been written: one that a later release wrote, or a client that may write to the topic, must
- * not keep everything else in the log from being served, here and at every leader to come. Nor must
- * a batch that the disk has damaged, which counts as one. The first of them are named, and all are
- * counted. Used by one thread.
+ * Replays records into a shard and skips those that it cannot parse. A record written by a later
+ * release, or by a client with write access to the topic, must not make the whole partition
+ * unavailable on this and every future leader. The same applies to a corrupt batch, which counts as
+ * one record. The first few skipped records are logged, and all are counted. Not thread-safe.
  */
 final class ReadableRecords implements RecordSink {
   private static final Logger log = LoggerFactory.getLogger(ReadableRecords.class);
 
-  /** So many are named; a log may be full of them. */
+  /** The maximum number of skipped records to log, because a log may be full of them. */
   private static final int MAX_NAMED = 10;
 
   private final String topic;
@@ -27,7 +26,9 @@ final class ReadableRecords implements RecordSink {
   private int count;
 
   /**
-   * @param unreadable counts those that are passed over
+   * Creates a sink for a shard.
+   *
+   * @param unreadable the metric that counts skipped records
    */
   ReadableRecords(String topic, int partition, Shard shard, LongAdder unreadable) {
     this.topic = topic;
@@ -40,11 +41,11 @@ final class ReadableRecords implements RecordSink {
   public void replay(long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
     try {
       shard.replay(key, value, timestampMs);
-    } catch (RuntimeException e) { // bytes of anybody's may break any rule
+    } catch (RuntimeException e) { // untrusted bytes can cause any runtime exception
       if (passOver()) {
         log.warn(
-            "coordinator record passed over topic={} partition={} offset={} keyVersion={}"
-                + " valueVersion={}: {}",
+            "Skipping an unreadable coordinator record topic={} partition={} offset={}"
+                + " keyVersion={} valueVersion={}: {}",
             topic,
             partition,
             offset,
@@ -59,7 +60,8 @@ final class ReadableRecords implements RecordSink {
   public void onDamaged(long baseOffset, InvalidRecordException damage) {
     if (passOver()) {
       log.error(
-          "damaged coordinator batch passed over topic={} partition={} offset={}: {}",
+          "Skipping a corrupt batch in the coordinator log; its state changes are lost topic={}"
+              + " partition={} offset={}: {}",
           topic,
           partition,
           baseOffset,
@@ -67,7 +69,7 @@ final class ReadableRecords implements RecordSink {
     }
   }
 
-  /** Counts one, and says whether it is to be named. */
+  /** Counts a skipped record and returns whether it should be logged. */
   private boolean passOver() {
     unreadable.increment();
     return ++count <= MAX_NAMED;
@@ -77,7 +79,7 @@ final class ReadableRecords implements RecordSink {
     return bytes.limit() < Short.BYTES ? "none" : String.valueOf(bytes.getShort(0));
   }
 
-  /** How many were passed over. */
+  /** Returns the number of skipped records. */
   int passedOver() {
     return count;
   }

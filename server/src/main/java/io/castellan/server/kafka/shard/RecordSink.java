@@ -4,26 +4,25 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Gets the records of a log that count, in order. */
+/** Receives the non-transactional and committed records of a coordinator log, in order. */
 interface RecordSink {
-  /** The offset of a record whose place in the log is not known any more. */
+  /** The offset passed for a record restored from a checkpoint, whose offset is unknown. */
   long NO_OFFSET = -1;
 
   /**
-   * A record.
+   * Receives one record.
    *
-   * @param offset of the record, or {@link #NO_OFFSET}
-   * @param key with its leading version; valid only during the call
-   * @param value null when the record deletes the key; valid only during the call
-   * @param timestampMs of the record
+   * @param offset the record's offset, or {@link #NO_OFFSET}
+   * @param key the key, including its leading version; valid only during the call
+   * @param value null for a tombstone; valid only during the call
    */
   void replay(long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs);
 
   /**
-   * A batch is damaged, and so are its records from some point on.
+   * Called for a corrupt batch. Some of its records may already have been replayed.
    *
-   * @param baseOffset of the batch, as far as that can be believed
-   * @throws InvalidRecordException the same, if nothing after the batch is wanted without it
+   * @param baseOffset the batch's base offset, which may be corrupt too
+   * @throws InvalidRecordException to stop reading the log, which is the default
    */
   default void onDamaged(long baseOffset, InvalidRecordException damage)
       throws InvalidRecordException {

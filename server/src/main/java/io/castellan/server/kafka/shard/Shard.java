@@ -3,54 +3,56 @@ package io.castellan.server.kafka.shard;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The state behind one partition of an internal topic. Owned by one lane. */
+/** The coordinator state of one partition of an internal topic. Owned by one lane. */
 public interface Shard {
 
   /**
-   * Take in a record of the log: while the shard is loaded, and when a transaction is committed.
-   * Records come in order. One that cannot be read, such as one of a version that is not known,
-   * changes nothing and ends in an exception; the runtime says so and goes on.
+   * Applies a log record, during loading or when a transaction commits. Records arrive in order. An
+   * unreadable record, such as one with an unknown version, must change nothing and throw; the
+   * runtime logs it and continues.
    *
-   * @param key with its leading version
-   * @param value null when the record deletes the key
-   * @param timestampMs of the record
-   * @throws RuntimeException of any kind for a record that cannot be read
+   * @param key the key, including its leading version
+   * @param value null for a tombstone
+   * @throws RuntimeException of any type if the record is unreadable
    */
   void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs);
 
   /**
-   * Whether the shard may go by the log only as far as every replica in sync has it: what the next
-   * leader may not know of must not have consequences.
+   * Returns whether loading must wait until the whole ISR has the log, so that the shard never acts
+   * on records that the next leader may not have.
    */
   boolean waitsForReplicas();
 
   /**
-   * Whether the shard is unloaded and loaded once more when the wall clock has been set: for one
-   * that compares the time with what the log says. Nothing that it has begun may disturb its
-   * successor, though that has the same leader epoch.
+   * Returns whether the shard is reloaded after a wall clock jump, which is needed if it compares
+   * the current time with stored timestamps. Operations that it has started must not affect the
+   * reloaded shard, which has the same leader epoch.
    */
   boolean startsOverWhenClockIsSet();
 
   /**
-   * The whole log is replayed: from now on requests come.
+   * Called once the whole log is replayed, before the first request.
    *
-   * @param leaderEpoch the epoch in which this broker leads the partition
-   * @param pending what transactions have written that are open; it follows them by itself
+   * @param leaderEpoch this broker's leader epoch for the partition
+   * @param pending a live view of the keys written by open transactions
    */
   void onLoaded(int leaderEpoch, PendingRecords pending, long nowMs, Effects out);
 
-  /**
-   * Records of a transaction have been {@link #replay replayed} just now: its COMMIT marker has
-   * come.
-   */
+  /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);
 
-  /** Another broker leads the partition now: answer everyone who waits. */
+  /**
+   * Called when the shard is unloaded, usually after a leader change. Must fail all waiting
+   * requests.
+   */
   void onUnloaded(long nowMs, Effects out);
 
-  /** When {@link #onTime} wants to be called; {@link Long#MAX_VALUE} for never. */
+  /**
+   * Returns the time at which {@link #onTime} must next be called; {@link Long#MAX_VALUE} for
+   * never.
+   */
   long wakeAtMs();
 
-  /** Time passed. */
+  /** Processes the deadlines that have passed. */
   void onTime(long nowMs, Effects out);
 }

@@ -9,14 +9,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last value of every key in the log of a partition, up to an offset. Losing it costs a full
- * read. One thread writes it; others may read it at the same time, and notice.
+ * A checkpoint of one coordinator partition: the latest value of every key up to an offset. Losing
+ * it only costs a full log replay. One thread writes it; concurrent readers detect the rewrite.
  */
 final class ShardCheckpoint {
-  /** What {@link #restore} returns when the checkpoint was written anew meanwhile. */
+  /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
   static final long TORN = -1;
 
-  /** In the map of prefixes, by partition: a prefix, and the number of blocks. */
+  /** The size of a partition's entry in the prefixes map: a log prefix and a block count. */
   private static final int MARK_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   private final int partition;
@@ -26,7 +26,7 @@ final class ShardCheckpoint {
   private final DerivedMap marks;
   private final DerivedMap blocks;
 
-  /** What stands in the store of a checkpoint that belongs to the log. */
+  /** The header of a checkpoint that matches the log. */
   private record Known(LogPrefix prefix, int blockCount) {}
 
   ShardCheckpoint(String topic, int partition, ShardLog log, DerivedStore store) {
@@ -40,10 +40,10 @@ final class ShardCheckpoint {
   }
 
   /**
-   * Hands everything over, if it belongs to the log.
+   * Replays the checkpoint into the sink if it matches the log.
    *
-   * @return the offset from which the log must be read; 0 when nothing was handed over; {@link
-   *     #TORN} when the sink must be thrown away
+   * @return the offset from which to read the log; 0 if nothing was replayed; {@link #TORN} if the
+   *     sink must be discarded
    */
   long restore(RecordSink sink) {
     byte[] mark = marks.get(name);
@@ -61,12 +61,15 @@ final class ShardCheckpoint {
     return Arrays.equals(mark, marks.get(name)) ? known.prefix.offset() : TORN;
   }
 
-  /** Whether there is one, of this log or not. */
+  /** Returns whether a checkpoint is stored, whether or not it matches the log. */
   boolean exists() {
     return marks.get(name) != null;
   }
 
-  /** A checkpoint that was once refused must not fit by chance when the log has grown again. */
+  /**
+   * Invalidates the checkpoint, so that a rejected one cannot match by chance once the log has
+   * grown again.
+   */
   void forget() {
     if (exists()) {
       marks.remove(name);
@@ -74,9 +77,12 @@ final class ShardCheckpoint {
     }
   }
 
-  /** Writes it anew: what was last up to an offset, and perhaps some of what came later. */
+  /**
+   * Rewrites the checkpoint with the latest records up to an offset. Some later records may be
+   * included.
+   */
   void write(LastRecords last, long offset) {
-    marks.remove(name); // whoever reads the blocks now will miss it
+    marks.remove(name); // concurrent readers detect the rewrite by the missing header
     blocks.clear();
     LogPrefix prefix = log.prefix(partition, offset);
     if (prefix != null) {
@@ -91,7 +97,7 @@ final class ShardCheckpoint {
     return ByteBuffer.allocate(Integer.BYTES).putInt(block).array();
   }
 
-  /** Null when there is none, or when it is not of this log. */
+  /** Parses a header; returns null if it is missing or does not match the log. */
   private @Nullable Known known(byte @Nullable [] mark) {
     if (mark == null || mark.length != MARK_BYTES) {
       return null;

@@ -14,30 +14,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoints of an internal topic's partitions, in one file beside the data. The file is made
- * when the first log holds far more records than it has keys. If it fails, it is deleted with a
- * warning, and everything is read from the logs until the next start.
+ * The checkpoints of an internal topic's partitions, stored in one file in the data directory. The
+ * file is created when a log first holds far more records than keys. On any failure it is deleted
+ * with a warning, and coordinators load from their logs until the next restart.
  *
- * <p>One executor writes them, so that whoever loads a coordinator never waits for that: a reader
- * from another thread that meets a checkpoint while it is written anew goes by the log.
+ * <p>A single executor writes checkpoints, so loading a coordinator never waits for a write. A load
+ * that meets a checkpoint being rewritten falls back to the log.
  */
 public final class ShardCheckpoints implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ShardCheckpoints.class);
 
-  /** A log has so many records more before a checkpoint is written anew, or looked at. */
+  /** The number of appended records after which a checkpoint update is considered. */
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
-   * So many records are read in the time that it takes to open the file: a checkpoint that spares
-   * fewer would make a start longer.
+   * Opening the file takes about as long as replaying this many records, so a checkpoint that saves
+   * fewer would slow startup.
    */
   private static final int MIN_SPARED = 500_000;
 
-  /** A partition that keeps more is read from its log; the coordinator itself needs the memory. */
+  /**
+   * The heap limit for building a checkpoint. A partition with more live data is loaded from its
+   * log, because the coordinator needs the memory.
+   */
   private static final long MAX_BYTES =
       Math.min(64 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 16);
 
-  /** How many rounds a partition is left alone after it has turned out to keep too much. */
+  /** The number of rounds for which a partition is skipped after it exceeded the heap limit. */
   private static final int LONG_PAUSE = 100;
 
   private final String topic;
@@ -46,21 +49,24 @@ public final class ShardCheckpoints implements AutoCloseable {
   private final Executor writer;
   private final long minSpared;
 
-  /** Empty, or the one that is open; several threads may ask for it at once. */
+  /**
+   * Holds the open store, if any. A concurrent map, because several threads may open it at once.
+   */
   private final Map<Path, DerivedStore> open = new ConcurrentHashMap<>();
 
-  /** Those that were found to be of another log, until they are forgotten. */
+  /** The partitions whose checkpoint does not match the log and is not yet invalidated. */
   private final Set<Integer> refused = ConcurrentHashMap.newKeySet();
 
-  /** How many rounds each partition is still left alone. Owned by the writer. */
+  /** The number of rounds that each partition still skips. Owned by the writer. */
   private final Map<Integer, Integer> pauses = new HashMap<>();
 
   private volatile boolean closed;
 
   /**
-   * @param file need not exist
-   * @param shardLog the partitions
-   * @param writer writes checkpoints, one at a time, and waits for the disk
+   * Creates a store.
+   *
+   * @param file the checkpoint file, which need not exist
+   * @param writer a single-threaded executor for checkpoint writes, which block on disk I/O
    */
   public ShardCheckpoints(String topic, Path file, ShardLog shardLog, Executor writer) {
     this(topic, file, shardLog, writer, MIN_SPARED);
@@ -75,8 +81,8 @@ public final class ShardCheckpoints implements AutoCloseable {
   }
 
   /**
-   * Keeps none, and reads all of a log each time: for a topic whose records build on one another,
-   * so that the last value of each key is not enough.
+   * Returns a store that keeps no checkpoints. Used for a topic with delta records, where the
+   * latest value of each key is not enough to rebuild the state.
    */
   public static ShardCheckpoints none(String topic, ShardLog shardLog) {
     ShardCheckpoints none = new ShardCheckpoints(topic, Path.of(""), shardLog, Runnable::run);
@@ -85,10 +91,10 @@ public final class ShardCheckpoints implements AutoCloseable {
   }
 
   /**
-   * Hands a checkpoint over, if there is one of this log. From any thread.
+   * Replays a partition's checkpoint into the sink if it matches the log. Thread-safe.
    *
-   * @return the offset from which the log must be read; 0 when nothing was handed over; -1 when it
-   *     failed half-way, so that the sink must be thrown away
+   * @return the offset from which to read the log; 0 if nothing was replayed; -1 if the replay
+   *     failed partway and the sink must be discarded
    */
   long restore(int partition, RecordSink sink) {
     if (closed || refused.contains(partition) || !isThere()) {
@@ -103,8 +109,8 @@ public final class ShardCheckpoints implements AutoCloseable {
       }
       return offset;
     } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
-      // MapDB says by an Error that it is closed, and may take anything in a damaged file for the
-      // length of an array.
+      // MapDB throws an Error when it is closed, and may read any value in a corrupt file as an
+      // array length.
       giveUp(e);
       return -1;
     }
@@ -122,7 +128,7 @@ public final class ShardCheckpoints implements AutoCloseable {
     }
   }
 
-  /** A log has got {@link #RECORDS_PER_ROUND} records more. From any thread. */
+  /** Called when a log has grown by {@link #RECORDS_PER_ROUND} records. Thread-safe. */
   void onRound(int partition) {
     if (!closed) {
       writer.execute(
@@ -137,7 +143,7 @@ public final class ShardCheckpoints implements AutoCloseable {
     }
   }
 
-  /** Brings a checkpoint up to date. By the writer. */
+  /** Brings a partition's checkpoint up to date. Runs on the writer. */
   void advance(int partition) {
     forgetRefused(partition);
     if (closed) {
@@ -152,11 +158,12 @@ public final class ShardCheckpoints implements AutoCloseable {
       if (missing <= 0 && reach.offset() > from) {
         of(partition).write(last, reach.offset());
       }
-      // All of them are read and written each time: so that this stays cheap beside what made the
-      // log grow.
+      // Each update rewrites all keys, so skip rounds to keep its cost small relative to the
+      // appends.
       pauses.put(partition, (int) (Math.max(missing, 2L * last.count()) / RECORDS_PER_ROUND));
       log.debug(
-          "checkpoint topic={} partition={} from={} to={} written={} records={} ms={}",
+          "Coordinator checkpoint update finished topic={} partition={} fromOffset={} toOffset={}"
+              + " written={} records={} ms={}",
           topic,
           partition,
           from,
@@ -166,7 +173,11 @@ public final class ShardCheckpoints implements AutoCloseable {
           (System.nanoTime() - startNanos) / 1_000_000);
     } catch (CancellationException e) {
       pauses.put(partition, LONG_PAUSE);
-      log.debug("no checkpoint topic={} partition={}: {}", topic, partition, e.getMessage());
+      log.debug(
+          "Coordinator checkpoint update was cancelled topic={} partition={}: {}",
+          topic,
+          partition,
+          e.getMessage());
     } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
       giveUp(e);
     }
@@ -175,7 +186,8 @@ public final class ShardCheckpoints implements AutoCloseable {
   private static long restoreOrForget(ShardCheckpoint checkpoint, LastRecords last) {
     long from = checkpoint.restore(last);
     if (from == ShardCheckpoint.TORN) {
-      throw new IllegalStateException("a block is missing"); // nobody else writes them
+      // only this thread writes checkpoints, so the file is corrupt
+      throw new IllegalStateException("A block of the coordinator checkpoint is missing");
     }
     if (from == 0) {
       checkpoint.forget();
@@ -183,7 +195,10 @@ public final class ShardCheckpoints implements AutoCloseable {
     return from;
   }
 
-  /** Whether there is a file; opening it loads more classes than a start without it. */
+  /**
+   * Returns whether the checkpoint file exists. Checked first, because opening the store loads many
+   * classes.
+   */
   private boolean isThere() {
     return !open.isEmpty() || DerivedStores.exists(file);
   }
@@ -194,32 +209,38 @@ public final class ShardCheckpoints implements AutoCloseable {
             file,
             same -> {
               if (closed) {
-                throw new IllegalStateException("the checkpoints are closed");
+                throw new IllegalStateException("The coordinator checkpoint store is closed");
               }
               return DerivedStores.open(same);
             });
     return new ShardCheckpoint(topic, partition, shardLog, store);
   }
 
-  /** Ends what is being read; before the thread that reads is closed. From any thread. */
+  /**
+   * Cancels any running checkpoint update. Call it before shutting down the writer. Thread-safe.
+   */
   public void stop() {
     closed = true;
   }
 
   private void giveUp(Throwable e) {
     if (closed) {
-      return; // what is cut short is read again after the next start
+      return; // an interrupted update is repeated after the next start
     }
     log.warn(
-        "{} cannot be used: until the next start, coordinators of {} are loaded from their logs",
+        "Deleting the unusable coordinator checkpoint file {}. Coordinators of {} load from their"
+            + " logs until the next restart",
         file,
         topic,
         e);
     close();
     try {
-      DerivedStores.delete(file); // or the next start would fail at it, too
+      DerivedStores.delete(file); // otherwise the next start would fail on it too
     } catch (UncheckedIOException notDeleted) {
-      log.warn("{} was not deleted", file, notDeleted);
+      log.warn(
+          "Failed to delete the coordinator checkpoint file {}; it is safe to delete manually",
+          file,
+          notDeleted);
     }
   }
 
@@ -231,7 +252,7 @@ public final class ShardCheckpoints implements AutoCloseable {
       try {
         store.close();
       } catch (RuntimeException e) {
-        log.warn("{} was not closed", file, e);
+        log.warn("Failed to close the coordinator checkpoint file {}", file, e);
       }
     }
   }

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Stands between the controller and the partitions, and tells the coordinators when this broker
- * comes to lead, or stops leading, a partition of their topic. From any thread.
+ * Wraps the partition host and notifies the coordinator runtimes when this broker becomes, or stops
+ * being, the leader of a partition of their internal topic. Thread-safe.
  */
 public final class ShardLeadership implements PartitionHost {
   private final PartitionHost partitions;
@@ -17,9 +17,10 @@ public final class ShardLeadership implements PartitionHost {
   private final Map<String, ShardRuntime<?>> runtimesByTopic;
 
   /**
-   * @param partitions who really hosts them
-   * @param brokerId this broker's
-   * @param runtimesByTopic the coordinators, by internal topic
+   * Creates the wrapper.
+   *
+   * @param partitions the partition host to delegate to
+   * @param runtimesByTopic the coordinator runtimes by internal topic
    */
   public ShardLeadership(
       PartitionHost partitions, int brokerId, Map<String, ShardRuntime<?>> runtimesByTopic) {
@@ -48,9 +49,9 @@ public final class ShardLeadership implements PartitionHost {
   }
 
   /**
-   * A broker that has lost the log leads no more, whatever it was told: the controller takes the
-   * error for just that, and has another one lead. Should the log come back, then perhaps in the
-   * same epoch.
+   * Unloads the coordinator. After a storage error it resigns regardless of the epoch, because the
+   * controller elects another leader on that error. If the log comes back, this broker may lead
+   * again in the same epoch.
    */
   private static void resign(
       ShardRuntime<?> runtime, int partition, int leaderEpoch, ErrorCode error) {

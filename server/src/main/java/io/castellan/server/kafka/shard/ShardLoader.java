@@ -13,9 +13,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays the log of a partition, into a shard that nobody else sees yet or into a checkpoint.
- * Records of a transaction count when its COMMIT marker is met, and never when an ABORT marker or
- * the end of the log is. Used by one thread.
+ * Replays a partition's log into a checkpoint or into a shard that is not yet published.
+ * Transactional records are applied at their COMMIT marker; those of aborted or still open
+ * transactions are not. Not thread-safe.
  */
 final class ShardLoader implements ShardLog.BatchSink {
   private final RecordSink sink;
@@ -28,17 +28,19 @@ final class ShardLoader implements ShardLog.BatchSink {
     this.sink = sink;
   }
 
-  /** How many records were replayed. */
+  /** Returns the number of replayed records. */
   long recordCount() {
     return recordCount;
   }
 
-  /** Those that had begun at the end of what was read; whoever goes on from there owns them. */
+  /**
+   * Returns the transactions that are open at the end of the replay. The caller takes ownership.
+   */
   OpenTransactions openTransactions() {
     return openTransactions;
   }
 
-  /** Whether a transaction has begun whose end was not met yet. */
+  /** Returns whether any transaction is open at the current position. */
   boolean isInTransaction() {
     return !openTransactions.isEmpty();
   }
@@ -55,10 +57,11 @@ final class ShardLoader implements ShardLog.BatchSink {
     }
   }
 
-  /** Replays the batch that {@link #records} stands at. */
+  /** Replays the current batch of {@link #records}. */
   private void replay() throws InvalidRecordException {
     records.ensureValid();
-    // Brokers before 0.11, and later ones that were told to, have left what no transaction wrote.
+    // Message formats before 0.11, which later brokers can also be configured to write, have no
+    // transactions.
     RecordBatch batch = records.magic() < RecordBatch.MAGIC ? null : records.batch();
     try (reader) {
       reader.open(records);
@@ -75,7 +78,7 @@ final class ShardLoader implements ShardLog.BatchSink {
     }
     ByteBuffer key = record.nioKey();
     if (key == null) {
-      return; // compaction takes none, so nobody can have written it here
+      return; // compacted topics reject null keys, so this is not a coordinator record
     }
     ByteBuffer value = record.nioValue();
     if (batch != null && batch.isTransactional()) {

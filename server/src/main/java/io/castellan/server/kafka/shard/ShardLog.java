@@ -8,55 +8,55 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions of an internal topic, as the runtime uses them. From any thread. */
+/** The coordinator runtime's access to the partitions of an internal topic. Thread-safe. */
 public interface ShardLog {
 
-  /** Gets the log of a partition, batch by batch. */
+  /** Receives the batches of a partition's log. */
   interface BatchSink {
     /**
-     * Some whole batches, in order.
+     * Receives complete batches, in order.
      *
      * @param batches valid only during the call
-     * @param nextOffset the offset after them
-     * @throws InvalidRecordException if they are damaged; the log is then not read any further
+     * @param nextOffset the offset after the last batch
+     * @throws InvalidRecordException if a batch is corrupt, which stops the read
      */
     void onBatches(ByteBuf batches, long nextOffset) throws InvalidRecordException;
   }
 
   /**
-   * Append a batch with acks=all.
+   * Appends a batch with acks=all.
    *
-   * @param leaderEpoch in which the shard was loaded; the log of a later one may say what the shard
-   *     does not know
-   * @param batch released when it is written
-   * @param whenCommitted told {@code NONE} and the batch's base offset once the batch is committed,
-   *     or why it is not
+   * @param leaderEpoch the epoch in which the shard was loaded; in a later epoch the log may have
+   *     records that the shard has not seen
+   * @param batch released once it is written
+   * @param whenCommitted receives {@code NONE} and the base offset once the batch is committed, or
+   *     the error
    */
   void append(
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted);
 
   /**
-   * Read everything from an offset to an end as it is at the time of the call, on the calling
-   * thread, which waits for the disk.
+   * Reads from an offset up to the end that the log has at the time of the call. Blocks the calling
+   * thread on disk I/O.
    *
-   * @param fromOffset where to start; the log's start if that is later
-   * @param until how far to look
-   * @return {@code NONE}, or why the log could not be read to its end
+   * @param fromOffset the first offset; raised to the log start offset if necessary
+   * @param until the isolation level that determines the end
+   * @return {@code NONE}, or the error that stopped the read
    */
   ErrorCode read(int partition, long fromOffset, Isolation until, BatchSink sink);
 
   /**
-   * Wait until all that stands in a log now is on every replica in sync: whoever leads the
-   * partition next has it too.
+   * Waits until the whole ISR has the log up to its current end, so that the next leader has it
+   * too.
    *
-   * @param whenSettled told {@code NONE}, or why that will not be; by any thread
+   * @param whenSettled receives {@code NONE} or an error, on any thread
    */
   void settle(int partition, Consumer<ErrorCode> whenSettled);
 
   /**
-   * Which log this is up to an offset; null when that cannot be told.
+   * Returns the identity of the log up to an offset; null if it cannot be determined.
    *
-   * @param offset not beyond the log's end
+   * @param offset at most the log end offset
    */
   @Nullable LogPrefix prefix(int partition, long offset);
 }

@@ -7,13 +7,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * A shard as its checkpoint and its log say, which nobody else has seen yet.
+ * A shard that was loaded from its checkpoint and log and is not yet published.
  *
- * @param error {@link ErrorCode#NONE}, or why the log could not be read to its end
- * @param checkpointOffset up to where the checkpoint was enough; 0 for no checkpoint
- * @param replay has read the rest
- * @param passedOver how many records could not be read
- * @param tookMs milliseconds
+ * @param error {@link ErrorCode#NONE}, or the error that stopped the log read
+ * @param checkpointOffset the offset up to which the checkpoint was used; 0 without a checkpoint
+ * @param replay the loader that replayed the rest of the log
+ * @param passedOver the number of unreadable records
  */
 record ShardReading<S extends Shard>(
     S shard,
@@ -24,10 +23,10 @@ record ShardReading<S extends Shard>(
     long tookMs) {
 
   /**
-   * Read one, on the calling thread, which waits for the disk.
+   * Loads a shard, blocking the calling thread on disk I/O.
    *
-   * @param factory makes an empty shard
-   * @param unreadable counts records that cannot be read
+   * @param factory creates an empty shard
+   * @param unreadable the metric that counts unreadable records
    */
   static <S extends Shard> ShardReading<S> of(
       String topic,

@@ -25,31 +25,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the shards of one internal topic: loads a shard when this broker comes to lead its
- * partition, puts requests to it on its lane, carries out the effects and keeps its alarm.
+ * Runs the coordinator shards of one internal topic. It loads a shard when this broker becomes
+ * leader of its partition, runs requests on the shard's lane, applies their effects and maintains
+ * the shard's timer.
  *
- * <p>Loading reads the disk, so it happens on another thread, into a shard that only that thread
- * sees; the loaded shard is then handed to its lane. Until then requests are told {@code
+ * <p>Loading blocks on disk I/O, so it runs on another thread, into a shard that only that thread
+ * sees. The loaded shard is then handed to its lane. Until then requests get {@code
  * COORDINATOR_LOAD_IN_PROGRESS}.
  *
- * @param <S> what the shards are
+ * @param <S> the shard type
  */
 public final class ShardRuntime<S extends Shard> {
   private static final Logger log = LoggerFactory.getLogger(ShardRuntime.class);
   private static final int INITIAL_BATCH_BYTES = 512;
 
-  /** In place of a leader epoch: whatever was known is over, and nothing is known from now on. */
+  /** A pseudo leader epoch that resigns unconditionally and resets the known epoch. */
   static final int ANY_EPOCH = -1;
 
-  /** How many answers a thread gives that has only borrowed the lane and has work of its own. */
+  /**
+   * The maximum number of responses sent by a thread that has only borrowed the lane and has work
+   * of its own.
+   */
   private static final int MAX_LENT_ANSWERS = 16;
 
-  /** How long to wait after a first load that failed; twice as long after each further one. */
+  /** The backoff after the first failed load. It doubles with each further failure. */
   private static final int MIN_RELOAD_PAUSE_MS = 1000;
 
   private static final int MAX_RELOAD_PAUSE_MS = 60_000;
 
-  /** Who has just loaded a shard may have others to load, whose clients wait. */
+  /**
+   * Delays checkpoint updates, so that they do not compete with other shards that are still
+   * loading.
+   */
   private static final int CHECKPOINT_DELAY_MS = 60_000;
 
   private final String topic;
@@ -63,22 +70,24 @@ public final class ShardRuntime<S extends Shard> {
   private final Map<Integer, Slot> slots = new ConcurrentHashMap<>();
   private final SharedSummary loadTimes = new SharedSummary();
 
-  /** A request to a shard. */
+  /** An operation on a shard. */
   public interface Task<S> {
-    /** Decide. On the shard's lane. */
+    /** Runs the operation on the shard's lane. */
     void run(S shard, long nowMs, Effects out);
   }
 
   private record Marker(long producerId, long offset, boolean committed) {}
 
-  /** One partition. Owned by its lane. */
+  /** The runtime state of one partition. Owned by its lane. */
   private final class Slot {
     final int partition;
     final Lane lane;
     int leaderEpoch = ANY_EPOCH;
     boolean loading;
 
-    /** How often a load was begun: one that is not the last has come too late. */
+    /**
+     * Incremented at the start of each load, so that the results of superseded loads are ignored.
+     */
     int loads;
 
     int reloadPauseMs = MIN_RELOAD_PAUSE_MS;
@@ -87,7 +96,7 @@ public final class ShardRuntime<S extends Shard> {
     int recordsInRound;
     OpenTransactions openTransactions = new OpenTransactions();
 
-    /** Those that came while the log was read: it may have been read before they were in it. */
+    /** The transaction markers that arrived during the load, which may not have read them. */
     final List<Marker> earlyMarkers = new ArrayList<>();
 
     Slot(int partition) {
@@ -98,11 +107,13 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * @param topic for log lines
-   * @param lanes over which shards are spread
-   * @param loader runs loads, which wait for the disk, several at once if it has the threads
-   * @param factory makes an empty shard
-   * @param compression of the batches that it writes
+   * Creates a runtime.
+   *
+   * @param topic the internal topic's name, for logging
+   * @param lanes the lanes across which shards are distributed
+   * @param loader runs loads, which block on disk I/O, in parallel if it has several threads
+   * @param factory creates an empty shard
+   * @param compression the compression of appended batches
    */
   public ShardRuntime(
       String topic,
@@ -124,8 +135,8 @@ public final class ShardRuntime<S extends Shard> {
   // ---- leadership ----
 
   /**
-   * This broker leads a partition now: load its shard. From any thread; an older epoch than the
-   * known is ignored.
+   * Loads the shard of a partition that this broker now leads. Stale leader epochs are ignored.
+   * Thread-safe.
    */
   public void onLeading(int partition, int leaderEpoch) {
     Slot slot = slots.computeIfAbsent(partition, Slot::new);
@@ -142,9 +153,9 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * This broker does not lead a partition any more. From any thread.
+   * Unloads the shard of a partition that this broker no longer leads. Thread-safe.
    *
-   * @param leaderEpoch an older one than the known is ignored; {@link #ANY_EPOCH} or less is not
+   * @param leaderEpoch ignored if stale, unless it is {@link #ANY_EPOCH} or less
    */
   public void onResigned(int partition, int leaderEpoch) {
     Slot slot = slots.get(partition);
@@ -152,7 +163,7 @@ public final class ShardRuntime<S extends Shard> {
       slot.lane.execute(
           () -> {
             if (leaderEpoch < 0 || leaderEpoch >= slot.leaderEpoch) {
-              // A partition that is gone may come back with the epochs of a new one.
+              // A deleted partition may be recreated, with leader epochs starting over.
               slot.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
               unload(slot);
             }
@@ -161,7 +172,7 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   private void startLoad(Slot slot) {
-    slot.earlyMarkers.clear(); // by now the log has them
+    slot.earlyMarkers.clear(); // these markers are in the log that is about to be read
     slot.time.disarm();
     slot.time = new ShardTime(slot.lane, () -> onAlarm(slot));
     int load = ++slot.loads;
@@ -186,7 +197,7 @@ public final class ShardRuntime<S extends Shard> {
     }
   }
 
-  /** Whether the partition has not moved on since a load was begun. */
+  /** Returns whether the load is still the latest one and has not been cancelled. */
   private boolean isCurrent(Slot slot, int load) {
     return slot.loads == load && slot.loading;
   }
@@ -211,8 +222,8 @@ public final class ShardRuntime<S extends Shard> {
     loadTimes.add(read.tookMs());
     if (replay.recordCount() > 0 || read.checkpointOffset() > 0) {
       log.info(
-          "coordinator loaded topic={} partition={} checkpointOffset={} records={} passedOver={}"
-              + " ms={}",
+          "Loaded coordinator state topic={} partition={} checkpointOffset={} records={}"
+              + " skippedRecords={} ms={}",
           topic,
           slot.partition,
           read.checkpointOffset(),
@@ -223,14 +234,16 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * Clients are sent here as long as this broker leads the partition, so it goes on trying: a disk
-   * may have failed for a moment only, and what stands in the log may change.
+   * Schedules another load attempt. Clients are directed here as long as this broker leads the
+   * partition, so it keeps retrying: a disk error may be transient, and the log contents may
+   * change.
    */
   private void loadAgainLater(Slot slot, ErrorCode outcome) {
     int pauseMs = slot.reloadPauseMs;
     slot.reloadPauseMs = Math.min(2 * pauseMs, MAX_RELOAD_PAUSE_MS);
     log.error(
-        "coordinator not loaded topic={} partition={} error={} nextTryMs={}",
+        "Failed to load coordinator state, will retry; clients get COORDINATOR_LOAD_IN_PROGRESS"
+            + " until then topic={} partition={} error={} retryInMs={}",
         topic,
         slot.partition,
         outcome,
@@ -246,15 +259,18 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * The clock was wrong and is right now, or the other way round. What the shard would do next, for
-   * instance forget what seems to be old, it would do by the wrong time.
+   * Reloads the shard after a wall clock jump. Otherwise it would act on the wrong time, for
+   * example by expiring recent data.
    */
   private void loadAnew(Slot slot) {
-    log.warn("clock was set: coordinator starts over topic={} partition={}", topic, slot.partition);
+    log.warn(
+        "Detected a wall clock jump, reloading coordinator state topic={} partition={}",
+        topic,
+        slot.partition);
     unload(slot);
     slot.loading = true;
     int load = ++slot.loads;
-    shardLog.settle( // what is on its way into the log must be in it when it is read
+    shardLog.settle( // in-flight appends must reach the log before it is read again
         slot.partition,
         error ->
             slot.lane.execute(
@@ -268,15 +284,20 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * What a log says may contradict itself in ways that nobody has thought of. Then this partition
-   * has no coordinator until the next try; the process, and those of all others, go on.
+   * Calls the shard's load callback and returns whether it succeeded. Inconsistent log contents may
+   * make it throw. That leaves only this partition without a coordinator until the next attempt.
    */
   private boolean wakeUp(Slot slot, ShardReading<S> read, Effects out) {
     try {
       read.shard().onLoaded(slot.leaderEpoch, read.replay().openTransactions(), now(slot), out);
       return true;
     } catch (RuntimeException e) {
-      log.error("log makes no sense topic={} partition={}", topic, slot.partition, e);
+      log.error(
+          "Failed to initialize the coordinator from inconsistent log records topic={}"
+              + " partition={}",
+          topic,
+          slot.partition,
+          e);
       return false;
     }
   }
@@ -302,12 +323,12 @@ public final class ShardRuntime<S extends Shard> {
     out.answers().forEach(Runnable::run);
   }
 
-  /** How many milliseconds it took to read the log of each partition. Any thread. */
+  /** Returns a summary of the partition load times in milliseconds. Thread-safe. */
   public SummaryReading loadTimes() {
     return loadTimes.read();
   }
 
-  /** How many records of the log were passed over since the start. Any thread. */
+  /** Returns the number of unreadable records skipped since startup. Thread-safe. */
   public long unreadableCount() {
     return unreadable.sum();
   }
@@ -315,11 +336,11 @@ public final class ShardRuntime<S extends Shard> {
   // ---- requests ----
 
   /**
-   * Put a request to a shard. From any thread.
+   * Submits a task to a shard. Thread-safe.
    *
-   * @param refused told, instead of running the task, why this broker cannot: {@code
-   *     NOT_COORDINATOR}, {@code COORDINATOR_LOAD_IN_PROGRESS}, or {@code
-   *     COORDINATOR_NOT_AVAILABLE} when it has too much to do
+   * @param refused called instead of the task with {@code NOT_COORDINATOR}, {@code
+   *     COORDINATOR_LOAD_IN_PROGRESS}, or {@code COORDINATOR_NOT_AVAILABLE} if the lane's queue is
+   *     full
    */
   public void submit(int partition, Task<S> task, Consumer<ErrorCode> refused) {
     Slot slot = slots.get(partition);
@@ -331,9 +352,9 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * The same for what takes a shard no more than some microseconds, whatever its size, but for
-   * answers to many: if the lane is idle the calling thread runs it, and nobody need be woken for
-   * it or for its answer. Many answers are left to the lane's own thread.
+   * Like {@link #submit}, for a task that takes only microseconds regardless of the shard's size.
+   * If the lane is idle, the calling thread runs the task, which avoids two thread handoffs. A
+   * large number of responses is still sent by the lane's own thread.
    */
   public void submitBrief(int partition, Task<S> task, Consumer<ErrorCode> refused) {
     Slot slot = slots.get(partition);
@@ -344,7 +365,10 @@ public final class ShardRuntime<S extends Shard> {
     }
   }
 
-  /** Go on with what a shard has begun, if it is still there. From any thread; never refused. */
+  /**
+   * Continues an operation that a shard has started, if the shard is still loaded. Never rejected
+   * for overload. Thread-safe.
+   */
   public void goOn(int partition, Task<S> task) {
     Slot slot = slots.get(partition);
     if (slot != null) {
@@ -353,10 +377,10 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * Look at every shard that is loaded, one after another, each on its lane.
+   * Runs a task on every loaded shard in turn, each on its own lane.
    *
-   * @param whenSeen told, on the last shard's lane, the first reason why a shard could not be
-   *     looked at, or {@code NONE}
+   * @param whenSeen called on the last shard's lane with {@code NONE}, or the error of the first
+   *     shard that was unavailable
    */
   public void forEach(Task<S> task, Consumer<ErrorCode> whenSeen) {
     next(new ArrayList<>(slots.values()), 0, ErrorCode.NONE, task, whenSeen);
@@ -382,10 +406,10 @@ public final class ShardRuntime<S extends Shard> {
   }
 
   /**
-   * A marker that ends a transaction is committed in a partition: what the transaction wrote there
-   * counts from now on, or never. From any thread.
+   * Applies or discards a transaction's records once its marker is committed in the partition.
+   * Thread-safe.
    *
-   * @param offset of the marker
+   * @param offset the marker's offset
    */
   public void onMarker(int partition, long producerId, long offset, boolean committed) {
     Slot slot = slots.get(partition);
@@ -429,12 +453,13 @@ public final class ShardRuntime<S extends Shard> {
   private void carryOut(Slot slot, S shard, Effects out) {
     List<Runnable> answers = out.answers();
     if (answers.size() > MAX_LENT_ANSWERS && slot.lane.isLent()) {
-      slot.lane.schedule(0, () -> answers.forEach(Runnable::run)); // nobody borrows a lane for that
+      // timer tasks always run on the lane's own thread
+      slot.lane.schedule(0, () -> answers.forEach(Runnable::run));
     } else {
       answers.forEach(Runnable::run);
     }
     for (Effects.Append append : out.appends()) {
-      if (slot.shard != shard) { // it has no say any more
+      if (slot.shard != shard) { // the shard was unloaded and must not write
         slot.lane.execute(() -> onAppended(slot, shard, append, ErrorCode.NOT_LEADER_OR_FOLLOWER));
         continue;
       }
@@ -447,8 +472,7 @@ public final class ShardRuntime<S extends Shard> {
           (error, offset) ->
               slot.lane.execute(
                   () -> {
-                    // A shard that was unloaded meanwhile has answered everyone itself, but for
-                    // this.
+                    // Unloading failed all other waiting requests, but not the one for this append.
                     ErrorCode outcome =
                         slot.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
                     if (outcome == ErrorCode.NONE) {
@@ -466,7 +490,10 @@ public final class ShardRuntime<S extends Shard> {
     arm(slot);
   }
 
-  /** The marker comes behind the records of its transaction, in the log and on this lane alike. */
+  /**
+   * Tracks a committed append for open transactions. A marker follows its transaction's records
+   * both in the log and on this lane.
+   */
   private static void onWritten(
       OpenTransactions open, Effects.Append append, long firstOffset, long writtenMs) {
     Effects.Producer producer = append.producer();
@@ -505,7 +532,7 @@ public final class ShardRuntime<S extends Shard> {
     return out;
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   private long now(Slot slot) {
     return slot.time.nowMs();

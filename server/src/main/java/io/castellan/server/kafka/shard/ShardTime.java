@@ -5,12 +5,15 @@ import io.castellan.server.lane.Timer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time that a shard lives by, and its alarm: the wall clock's time when the shard was loaded,
- * and steady from then on. Records carry it beyond the process, so it must be the world's; sessions
- * hang on it, so it must not jump when the world's does. Owned by the shard's lane.
+ * The clock and timer of a coordinator shard. The clock starts at the wall clock time of the load
+ * and then advances monotonically. It must be wall clock time because records store it, and must
+ * not jump because session timeouts depend on it. Owned by the shard's lane.
  */
 final class ShardTime {
-  /** Less than any timeout that is measured against what another broker has written. */
+  /**
+   * The tolerated clock difference, smaller than any timeout that is measured against another
+   * broker's timestamps.
+   */
   private static final int TOLERANCE_MS = 10_000;
 
   private final Lane lane;
@@ -19,7 +22,7 @@ final class ShardTime {
   private @Nullable Timer alarm;
   private long alarmAtMs = Long.MAX_VALUE;
 
-  /** Begins now. */
+  /** Starts the clock at the current wall clock time. */
   ShardTime(Lane lane, Runnable onAlarm) {
     this.lane = lane;
     this.onAlarm = onAlarm;
@@ -30,12 +33,12 @@ final class ShardTime {
     return originMs + lane.clock().monotonicMs();
   }
 
-  /** Whether the wall clock has been set since. */
+  /** Returns whether the wall clock has jumped since this clock was started. */
   boolean isOff() {
     return Math.abs(lane.clock().wallClockMs() - nowMs()) > TOLERANCE_MS;
   }
 
-  /** Set the alarm, unless it is to go off earlier already. */
+  /** Schedules the timer, unless it is already set to fire earlier. */
   void wakeBy(long timeMs) {
     if (timeMs < alarmAtMs) {
       disarm();
@@ -50,7 +53,7 @@ final class ShardTime {
     }
   }
 
-  /** There is nothing to wake for any more. */
+  /** Cancels the timer. */
   void disarm() {
     if (alarm != null) {
       alarm.cancel();

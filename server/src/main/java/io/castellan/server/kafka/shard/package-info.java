@@ -1,15 +1,15 @@
 /**
- * Coordinators as replicated state machines: decide, append, replay, answer.
+ * The runtime that runs coordinators as replicated state machines.
  *
- * <p>A shard is the state behind one partition of an internal topic. A request is decided on the
- * shard's lane against its state; what must outlive us becomes records, appended to the partition
- * with acks=all; only when they are committed does the decision take effect and the answer leave. A
- * broker that takes the partition over replays its records and has the same state. So that it need
- * not replay what was written for years, {@link io.castellan.server.kafka.shard.ShardCheckpoints}
- * keep the last value of every key up to some offset; they are derived and may be deleted.
+ * <p>A shard is the coordinator state of one partition of an internal topic. A request is processed
+ * on the shard's lane. Durable changes become records that are appended to the partition with
+ * acks=all, and only once they are committed does the change take effect and the response go out. A
+ * broker that becomes leader of the partition replays the records to rebuild the same state. To
+ * shorten the replay, {@link io.castellan.server.kafka.shard.ShardCheckpoints} stores the latest
+ * value of every key up to some offset; checkpoints are derived data and may be deleted.
  *
- * <p>{@link io.castellan.server.kafka.shard.ShardRuntime} is the shell (lanes, the log, timers);
- * the shards themselves are pure.
+ * <p>{@link io.castellan.server.kafka.shard.ShardRuntime} provides the lanes, log access and
+ * timers; the shards themselves do no I/O.
  */
 @NullMarked
 package io.castellan.server.kafka.shard;

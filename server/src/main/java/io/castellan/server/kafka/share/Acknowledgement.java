@@ -3,32 +3,32 @@ package io.castellan.server.kafka.share;
 import java.util.List;
 
 /**
- * What a member says of records that it has.
+ * A member's acknowledgement of a range of acquired records.
  *
  * @param firstOffset inclusive
  * @param lastOffset inclusive
- * @param types one for each record, or one for all of them; see the constants
+ * @param types one acknowledge type per record, or a single type for the whole range
  */
 public record Acknowledgement(long firstOffset, long lastOffset, List<Byte> types) {
-  /** There is no such record. */
+  /** There is no record at this offset. */
   static final byte GAP = 0;
 
-  /** It is done with. */
+  /** The record was processed successfully. */
   static final byte ACCEPT = 1;
 
-  /** Somebody else may have it. */
+  /** The record is released for another delivery attempt. */
   static final byte RELEASE = 2;
 
-  /** Nobody is to have it again. */
+  /** The record cannot be processed and must not be delivered again. */
   static final byte REJECT = 3;
 
-  /** The member needs more time (KIP-1222). */
+  /** The member renews its acquisition lock (KIP-1222). */
   static final byte RENEW = 4;
 
   /**
-   * Whether these can be meant: in order, without overlaps, of types that there are.
+   * Returns whether the batches are in order, do not overlap and have valid types.
    *
-   * @param renews whether the request says that more time is asked for
+   * @param renews whether the request is flagged as containing renewals
    */
   public static boolean areSound(List<Acknowledgement> all, boolean renews) {
     long next = 0;
@@ -47,12 +47,12 @@ public record Acknowledgement(long firstOffset, long lastOffset, List<Byte> type
         && types.stream().allMatch(type -> type >= GAP && type <= (renews ? RENEW : REJECT));
   }
 
-  /** What the member says of one of the records. */
+  /** Returns the acknowledge type of one offset. */
   byte typeAt(long offset) {
     return types.get(types.size() == 1 ? 0 : (int) (offset - firstOffset));
   }
 
-  /** The last record from one on of which the member says the same. */
+  /** Returns the end of the run of equal acknowledge types that starts at the offset. */
   long lastAlike(long offset) {
     if (types.size() == 1) {
       return lastOffset;

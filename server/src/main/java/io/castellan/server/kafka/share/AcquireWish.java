@@ -1,12 +1,11 @@
 package io.castellan.server.kafka.share;
 
 /**
- * What a member would like.
+ * The parameters of a member's request to acquire records.
  *
- * @param memberId who asks
- * @param maxRecords how many records
- * @param batchSize how many records it would like to be told of together
- * @param exact whether more than that are too many; otherwise the last batch of the log is handed
- *     out whole (KIP-1206)
+ * @param maxRecords the maximum number of records to acquire
+ * @param batchSize the preferred number of records per acquired range
+ * @param exact whether the record limit is strict; otherwise the last log batch is acquired whole
+ *     (KIP-1206)
  */
 public record AcquireWish(String memberId, int maxRecords, int batchSize, boolean exact) {}

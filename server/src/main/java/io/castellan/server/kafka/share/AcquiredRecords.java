@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.share;
 
 /**
- * Records that a member has now.
+ * A range of records acquired by a member.
  *
  * @param firstOffset inclusive
  * @param lastOffset inclusive
- * @param deliveryCount how often they have been handed out, this time included
+ * @param deliveryCount the number of deliveries, including this one
  */
 public record AcquiredRecords(long firstOffset, long lastOffset, short deliveryCount) {
-  /** How many there are. */
+  /** Returns the number of offsets in the range. */
   public long count() {
     return lastOffset - firstOffset + 1;
   }

@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One member's share of what was read from the log: records that nobody has, within the limits of
- * the member and of the group. Used once.
+ * Acquires the available records among the fetched batches for one member, within the limits of the
+ * request and the group. Each instance is used once.
  *
- * <p>A record that has been handed out many times may be one that members fail at, and take others
- * down with it. So from half of the limit on such records are handed out in smaller and smaller
- * numbers, and for the last time each alone (as in stock).
+ * <p>A record with a high delivery count may be a poison record that makes its whole batch fail.
+ * From half the delivery limit on, such records are therefore delivered in shrinking batches, and
+ * alone on the last attempt, as in Apache Kafka.
  */
 final class Acquisition {
   private final DeliveryWindow window;
@@ -29,10 +29,10 @@ final class Acquisition {
   }
 
   /**
-   * Acquire records.
+   * Acquires records and returns their ranges.
    *
-   * @param fetchOffset from which the log was read
-   * @param batches what it holds from there on, in order
+   * @param fetchOffset the offset from which the log was read
+   * @param batches the batches read from that offset, in order
    */
   List<AcquiredRecords> run(long fetchOffset, List<FetchedBatch> batches) {
     long next = Math.max(fetchOffset, window.start());
@@ -44,7 +44,7 @@ final class Acquisition {
       if (batch.lastOffset() < next) {
         continue;
       }
-      window.skip(next, batch.firstOffset() - 1); // compaction has left nothing there
+      window.skip(next, batch.firstOffset() - 1); // the gap was removed by compaction
       long first = Math.max(batch.firstOffset(), next);
       if (batch.skipped()) {
         window.skip(first, batch.lastOffset());
@@ -72,7 +72,7 @@ final class Acquisition {
     long size = wish.exact() ? Math.min(run.size(), left) : run.size();
     if (run.first() >= window.end()) {
       long room = settings.maxLocks() - window.size();
-      // A batch is handed out whole even if it passes the limit, but for one that is huge.
+      // A batch is acquired whole even if it exceeds the lock limit, unless it is huge.
       size = Math.min(size, wish.exact() || room <= 0 ? room : room + settings.maxLocks());
     }
     size = cautious(run.value().count(), size);
@@ -86,7 +86,7 @@ final class Acquisition {
     left -= size;
   }
 
-  /** How many of some records are handed out together that were handed out so often before. */
+  /** Returns how many records with the given delivery count may be acquired together. */
   private long cautious(int count, long size) {
     int limit = settings.deliveryLimit();
     int half = (limit + 1) / 2;

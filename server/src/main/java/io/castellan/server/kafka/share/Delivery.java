@@ -3,14 +3,14 @@ package io.castellan.server.kafka.share;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the delivery of a record stands with its leader.
+ * The delivery state of a record on the partition leader.
  *
- * @param state as it counts now
- * @param count how often the record has been handed out
- * @param memberId who has it; empty unless it is acquired
- * @param lockedUntilMs when it is taken away from the member
- * @param next the state that it gets once that is written; null while nothing is under way.
- *     Meanwhile the record is nobody's to take or to give back
+ * @param state the state in effect
+ * @param count the number of deliveries so far
+ * @param memberId the member that acquired the record; empty if it is not acquired
+ * @param lockedUntilMs the expiration time of the acquisition lock
+ * @param next the state that is being written, or null. While it is set, the record cannot be
+ *     acquired or acknowledged
  */
 record Delivery(
     RecordState state,
@@ -20,32 +20,35 @@ record Delivery(
     @Nullable RecordState next) {
   private static final String NOBODY = "";
 
-  /** A record that was never handed out. */
+  /** The state of a record that was never delivered. */
   static final Delivery FRESH = of(RecordState.AVAILABLE, (short) 0);
 
-  /** A record that is not there, or that nobody is to see: the end of a transaction, for one. */
+  /**
+   * The state of an offset with nothing to deliver, such as a compacted record or a transaction
+   * marker.
+   */
   static final Delivery SKIPPED = of(RecordState.ARCHIVED, (short) 0);
 
   static Delivery of(RecordState state, short count) {
     return new Delivery(state, count, NOBODY, 0, null);
   }
 
-  /** Whether a member may get the record now. */
+  /** Returns whether the record can be acquired. */
   boolean isAvailable() {
     return state == RecordState.AVAILABLE && next == null;
   }
 
-  /** Whether a member has the record and has not said what becomes of it. */
+  /** Returns whether the given member has acquired the record and not yet acknowledged it. */
   boolean isHeldBy(String member) {
     return isHeld() && memberId.equals(member);
   }
 
-  /** Whether some member has the record and has not said what becomes of it. */
+  /** Returns whether any member has acquired the record and not yet acknowledged it. */
   boolean isHeld() {
     return state == RecordState.ACQUIRED && next == null;
   }
 
-  /** Whether the record is still to be taken to the topic for dead letters. */
+  /** Returns whether the record still has to be written to the dead-letter topic. */
   boolean isDying() {
     return state == RecordState.ARCHIVING && next == null;
   }
@@ -58,17 +61,17 @@ record Delivery(
     return new Delivery(state, count, memberId, untilMs, null);
   }
 
-  /** A new state is on its way into the log. */
+  /** Returns a copy with a state transition that is being written. */
   Delivery becoming(RecordState after) {
     return new Delivery(state, count, memberId, lockedUntilMs, after);
   }
 
-  /** What was under way has come about. */
+  /** Returns the state after the pending transition is committed. */
   Delivery settled() {
     return next == null ? this : of(next, count);
   }
 
-  /** What was under way will not come about: whoever had the record has it still. */
+  /** Returns the state after the pending transition is rolled back; the member keeps its lock. */
   Delivery reverted() {
     return next == null ? this : lockedUntil(lockedUntilMs);
   }

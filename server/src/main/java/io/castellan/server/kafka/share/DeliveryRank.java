@@ -1,13 +1,15 @@
 package io.castellan.server.kafka.share;
 
 /**
- * What became of a record, in the order in which it can: a later delivery counts more than an
- * earlier one, and of one delivery what is final more than what is not. So writes that arrive twice
- * or late change nothing (as in stock).
+ * A record's delivery count and state, ordered by progress: a higher delivery count wins, and for
+ * equal counts the later state wins. Duplicate or delayed writes therefore change nothing, as in
+ * Apache Kafka.
  */
 public record DeliveryRank(short count, RecordState state) implements Comparable<DeliveryRank> {
 
-  /** Takes a batch in, where it says more than what is known. */
+  /**
+   * Merges a state batch into the known states, keeping the more advanced state for each offset.
+   */
   public static void merge(OffsetRuns<DeliveryRank> known, StateBatch batch, long startOffset) {
     DeliveryRank told = new DeliveryRank(batch.deliveryCount(), batch.state());
     known.update(

@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a partition that a group is not done with, up to the last that was handed out:
- * something holds for every offset from the start to the end. Owned by its share-partition.
+ * The in-flight records of a share partition, from the share-partition start offset (SPSO) to the
+ * share-partition end offset (SPEO). Every offset in that range has a state. Owned by its share
+ * partition.
  */
 final class DeliveryWindow {
   private final OffsetRuns<Delivery> deliveries = new OffsetRuns<>();
@@ -15,9 +16,10 @@ final class DeliveryWindow {
   private long end;
 
   /**
-   * @param start the first record that is not done with
-   * @param known what became of records behind it; of those between that nothing is known of,
-   *     nothing has become
+   * Restores a window from persisted state.
+   *
+   * @param start the share-partition start offset
+   * @param known the persisted states from that offset on; offsets in the gaps were never delivered
    */
   DeliveryWindow(long start, List<StateBatch> known) {
     this.start = start;
@@ -34,22 +36,22 @@ final class DeliveryWindow {
     advance();
   }
 
-  /** The first record that is not done with. */
+  /** Returns the share-partition start offset: the first record whose delivery is not complete. */
   long start() {
     return start;
   }
 
-  /** The record after the last that was handed out. */
+  /** Returns the offset after the last record that was ever acquired. */
   long end() {
     return end;
   }
 
-  /** How many records there are between the two. */
+  /** Returns the number of offsets in the window. */
   long size() {
     return end - start;
   }
 
-  /** The first record that a member may get; the end if there is none before it. */
+  /** Returns the first available offset, or the end of the window if there is none. */
   long firstAvailable() {
     for (OffsetRuns.Run<Delivery> run : deliveries.all()) {
       if (run.value().isAvailable()) {
@@ -59,7 +61,7 @@ final class DeliveryWindow {
     return end;
   }
 
-  /** How many records in it a member may get. */
+  /** Returns the number of available records in the window. */
   long availableCount() {
     long count = 0;
     for (OffsetRuns.Run<Delivery> run : deliveries.all()) {
@@ -70,7 +72,7 @@ final class DeliveryWindow {
     return count;
   }
 
-  /** Has the window reach to an offset. */
+  /** Extends the window to include an offset. */
   private void cover(long lastOffset) {
     if (lastOffset >= end) {
       deliveries.set(end, lastOffset, Delivery.FRESH);
@@ -78,7 +80,9 @@ final class DeliveryWindow {
     }
   }
 
-  /** What holds for a range of offsets, which may begin or end beyond the window. */
+  /**
+   * Returns the states of an offset range. Offsets beyond the window are reported as undelivered.
+   */
   List<OffsetRuns.Run<Delivery>> between(long first, long last) {
     List<OffsetRuns.Run<Delivery>> found = new ArrayList<>(deliveries.between(first, last));
     long from = Math.max(first, end);
@@ -88,17 +92,19 @@ final class DeliveryWindow {
     return found;
   }
 
-  /** All that is in it, as it is until the next change. */
+  /** Returns all states in the window, valid until the next change. */
   Collection<OffsetRuns.Run<Delivery>> all() {
     return deliveries.all();
   }
 
-  /** What becomes of a delivery. */
+  /** Computes a record's new state from its current one. */
   interface Change {
     Delivery of(Delivery before);
   }
 
-  /** Change a range of offsets; what lies before the window is done with, and stays so. */
+  /**
+   * Updates the states of an offset range. Offsets before the window are complete and are ignored.
+   */
   void update(long first, long last, Change change) {
     if (last < start) {
       return;
@@ -108,12 +114,12 @@ final class DeliveryWindow {
         Math.max(first, start), last, before -> before == null ? null : change.of(before));
   }
 
-  /** Nobody will get these records, if nobody has them. */
+  /** Archives the available records in a range without delivering them. */
   void skip(long first, long last) {
     update(first, last, before -> before.isAvailable() ? Delivery.SKIPPED : before);
   }
 
-  /** Let go of what is done with at the window's start. */
+  /** Advances the start offset past completed records. */
   void advance() {
     OffsetRuns.Run<Delivery> first;
     while ((first = deliveries.first()) != null && isOver(first.value())) {
@@ -126,7 +132,10 @@ final class DeliveryWindow {
     return delivery.state().isFinal() && delivery.next() == null;
   }
 
-  /** The log begins later now: what lay before that is gone, whoever had it. */
+  /**
+   * Moves the window up to the log start offset, dropping earlier records even if they are
+   * acquired.
+   */
   void startAt(long logStartOffset) {
     if (logStartOffset > start) {
       start = logStartOffset;
@@ -136,7 +145,10 @@ final class DeliveryWindow {
     }
   }
 
-  /** How many records behind the start are done with, or will be once that is written. */
+  /**
+   * Returns the number of records in the window that are complete, or will be once pending writes
+   * commit.
+   */
   int completeCount() {
     long count = 0;
     for (OffsetRuns.Run<Delivery> run : deliveries.all()) {
@@ -148,7 +160,9 @@ final class DeliveryWindow {
     return (int) Math.min(count, Integer.MAX_VALUE);
   }
 
-  /** When the first lock ends; {@link Long#MAX_VALUE} while there is none. */
+  /**
+   * Returns the earliest acquisition lock expiry; {@link Long#MAX_VALUE} if no record is acquired.
+   */
   long firstLockEndMs() {
     long first = Long.MAX_VALUE;
     for (OffsetRuns.Run<Delivery> run : deliveries.all()) {
@@ -159,7 +173,7 @@ final class DeliveryWindow {
     return first;
   }
 
-  /** What holds for one offset; null outside. */
+  /** Returns the state of an offset; null if it is outside the window. */
   @Nullable Delivery at(long offset) {
     List<OffsetRuns.Run<Delivery>> found = deliveries.between(offset, offset);
     return found.isEmpty() ? null : found.get(0).value();

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Records on their way to the topic for dead letters (KIP-1191). That they are is in the log before
- * they are taken there, so the next leader does it again if this one is not heard of: they may come
- * twice, and are never missing. Owned by its share-partition.
+ * Tracks records that are being written to the dead-letter topic (KIP-1191). Their ARCHIVING state
+ * is persisted first, so the next leader repeats the write if this one fails. Dead letters may thus
+ * be duplicated, but are not lost in a failover. Owned by its share partition.
  */
 final class DyingRecords {
   private final DeliveryWindow window;
 
-  /** Those that a member has rejected, as far as this leader knows. */
+  /** The offsets that were explicitly rejected, as far as this leader knows. */
   private final Set<Long> rejected = new HashSet<>();
 
   private final Set<Long> underWay = new HashSet<>();
@@ -22,7 +22,7 @@ final class DyingRecords {
     this.window = window;
   }
 
-  /** A member says what becomes of records, which may still fail. */
+  /** Records whether an acknowledgement rejected the offsets. Its state write may still fail. */
   void onJudged(long first, long last, boolean rejects) {
     for (long offset = first; offset <= last; offset++) {
       if (rejects) {
@@ -33,7 +33,7 @@ final class DyingRecords {
     }
   }
 
-  /** Those that have begun to die since this was asked last. */
+  /** Returns the records that have entered the ARCHIVING state since the last call. */
   List<GivenUp> take() {
     List<GivenUp> taken = new ArrayList<>();
     for (OffsetRuns.Run<Delivery> run : window.all()) {
@@ -59,7 +59,7 @@ final class DyingRecords {
     }
   }
 
-  /** Records have arrived, or never will. */
+  /** Called when the dead-letter write has succeeded or has been abandoned. */
   void onEnd(GivenUp records) {
     for (long offset = records.firstOffset(); offset <= records.lastOffset(); offset++) {
       underWay.remove(offset);

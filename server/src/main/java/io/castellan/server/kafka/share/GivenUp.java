@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.share;
 
 /**
- * Records that nobody will get again.
+ * A range of records that will not be delivered again and goes to the dead-letter topic.
  *
- * @param deliveryCount how often each was handed out
- * @param rejected whether a member has said so; else they were handed out too often
+ * @param deliveryCount the delivery count of each record
+ * @param rejected true if a member rejected the records, false if they reached the delivery limit
  */
 public record GivenUp(long firstOffset, long lastOffset, short deliveryCount, boolean rejected) {}

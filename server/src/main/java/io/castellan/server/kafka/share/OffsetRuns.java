@@ -9,40 +9,40 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds for which offsets: disjoint ranges, each with a value. Neighbours that have the same
- * value are one range, so there are never more than what differs.
+ * A map from disjoint offset ranges to values. Adjacent ranges with equal values are merged, so the
+ * number of ranges is minimal.
  *
- * @param <V> with a meaningful {@code equals}
+ * @param <V> the value type, which must implement {@code equals}
  */
 public final class OffsetRuns<V> {
 
   /**
-   * A range.
+   * An offset range and its value.
    *
    * @param first inclusive
    * @param last inclusive
    */
   public record Run<V>(long first, long last, V value) {
-    /** How many offsets it has. */
+    /** Returns the number of offsets in the range. */
     public long size() {
       return last - first + 1;
     }
   }
 
-  /** What becomes of a value. */
+  /** Computes a new value from the current one. */
   public interface Change<V> {
     /**
-     * Called once for each range that is alike.
+     * Returns the new value. Called once for each subrange with a uniform value.
      *
-     * @param before null for offsets that have none
-     * @return null to take it away
+     * @param before null for offsets that have no value
+     * @return null to remove the value
      */
     @Nullable V of(@Nullable V before);
   }
 
   private final TreeMap<Long, Run<V>> runs = new TreeMap<>();
 
-  /** Change what holds for a range of offsets, both ends inclusive. */
+  /** Updates the values of an offset range, both ends inclusive. */
   public void update(long first, long last, Change<V> change) {
     if (first > last) {
       return;
@@ -63,12 +63,12 @@ public final class OffsetRuns<V> {
     join(first, last);
   }
 
-  /** Have a value hold for a range of offsets. */
+  /** Sets the value of an offset range. */
   public void set(long first, long last, V value) {
     update(first, last, before -> value);
   }
 
-  /** Forget the offsets below one. */
+  /** Removes all offsets below the given one. */
   public void removeBelow(long offset) {
     cut(offset);
     runs.headMap(offset, false).clear();
@@ -82,7 +82,7 @@ public final class OffsetRuns<V> {
     }
   }
 
-  /** A range that goes across an offset becomes two, the second of which begins there. */
+  /** Splits the range that spans an offset, so that a range starts at that offset. */
   private void cut(long offset) {
     Map.Entry<Long, Run<V>> below = runs.lowerEntry(offset);
     if (below != null && below.getValue().last >= offset) {
@@ -114,12 +114,12 @@ public final class OffsetRuns<V> {
     }
   }
 
-  /** All ranges, in order, as they are until the next change. */
+  /** Returns all ranges in order, valid until the next change. */
   public Collection<Run<V>> all() {
     return Collections.unmodifiableCollection(runs.values());
   }
 
-  /** Those that touch a range of offsets, cut to it; a copy. */
+  /** Returns a copy of the ranges that overlap the given one, clipped to it. */
   public List<Run<V>> between(long first, long last) {
     List<Run<V>> found = new ArrayList<>();
     Long from = runs.floorKey(first);
@@ -134,13 +134,13 @@ public final class OffsetRuns<V> {
     return found;
   }
 
-  /** The first of them; null when there is none. */
+  /** Returns the first range, or null if the map is empty. */
   public @Nullable Run<V> first() {
     Map.Entry<Long, Run<V>> entry = runs.firstEntry();
     return entry == null ? null : entry.getValue();
   }
 
-  /** How many ranges there are. */
+  /** Returns the number of ranges. */
   public int count() {
     return runs.size();
   }

@@ -2,17 +2,22 @@ package io.castellan.server.kafka.share;
 
 import org.jspecify.annotations.Nullable;
 
-/** Where the delivery of a record stands (KIP-932). The numbers are those of the log. */
+/**
+ * The delivery state of a record in a share partition (KIP-932), with the codes stored in the log.
+ */
 public enum RecordState {
-  /** Nobody has it. */
+  /** The record can be acquired. */
   AVAILABLE(0),
-  /** A member has it, for as long as its lock lasts. Never in the log. */
+  /** A member holds the record's acquisition lock. Never persisted. */
   ACQUIRED(1),
-  /** A member has accepted it. */
+  /** A member has accepted the record. */
   ACKNOWLEDGED(2),
-  /** Nobody will get it again, once it is in the topic for dead letters (KIP-1191). */
+  /**
+   * The record will not be delivered again and is being written to the dead-letter topic
+   * (KIP-1191).
+   */
   ARCHIVING(3),
-  /** Nobody will get it again. */
+  /** The record will not be delivered again. */
   ARCHIVED(4);
 
   private final byte code;
@@ -21,17 +26,17 @@ public enum RecordState {
     this.code = (byte) code;
   }
 
-  /** Its number in the log. */
+  /** Returns the code stored in the log. */
   public byte code() {
     return code;
   }
 
-  /** Whether the record is done with. */
+  /** Returns whether this is a terminal state. */
   public boolean isFinal() {
     return this == ACKNOWLEDGED || this == ARCHIVED;
   }
 
-  /** The state of a number in the log; null when there is none. */
+  /** Returns the persisted state with the given code, or null if there is none. */
   public static @Nullable RecordState ofCode(int code) {
     return switch (code) {
       case 0 -> AVAILABLE;

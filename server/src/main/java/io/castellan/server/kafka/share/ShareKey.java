@@ -2,11 +2,11 @@ package io.castellan.server.kafka.share;
 
 import io.castellan.kafka.protocol.Uuid;
 
-/** A partition as one share group reads it. */
+/** Identifies a share partition: a topic partition as consumed by one share group. */
 public record ShareKey(String groupId, Uuid topicId, int partition)
     implements Comparable<ShareKey> {
 
-  /** As the coordinator of its state is found by, which is the same on every broker of any make. */
+  /** Returns the key that selects the share coordinator, in the same format as Apache Kafka. */
   public String text() {
     return groupId + ":" + topicId + ":" + partition;
   }

@@ -7,11 +7,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * One partition as one share group reads it, at the partition's leader: who has which record, and
- * what became of those that somebody had. Owned by one lane.
+ * The partition leader's state of one share partition: which member has acquired which record, and
+ * the outcome of earlier deliveries. Owned by one lane.
  *
- * <p>A record is with one member at a time, until he says what becomes of it, his lock ends, or he
- * leaves. What a member says counts once it is written; in between the record is nobody's.
+ * <p>A record is held by one member at a time, until the member acknowledges it, its lock expires,
+ * or the member leaves. An acknowledgement takes effect once it is written to the share
+ * coordinator; until then the record can be neither acquired nor acknowledged.
  */
 public final class SharePartition {
   private final Supplier<ShareSettings> settings;
@@ -22,12 +23,12 @@ public final class SharePartition {
   private boolean fenced;
 
   /**
-   * A partition as its last leader has left it.
+   * Restores a share partition from its persisted state.
    *
-   * @param settings as they are now
-   * @param leaderEpoch of this leader
-   * @param state as the coordinator has it, with a start offset
-   * @param writer brings changes there
+   * @param settings supplies the group's current config
+   * @param leaderEpoch this broker's leader epoch
+   * @param state the state read from the share coordinator, with a start offset
+   * @param writer sends state changes to the share coordinator
    */
   public SharePartition(
       ShareKey key,
@@ -42,47 +43,50 @@ public final class SharePartition {
   }
 
   /**
-   * The start offset was chosen just now, and nobody else knows of it. Else the next leader would
-   * choose another, and what came in between never be read.
+   * Persists a start offset that this leader has just chosen. Otherwise the next leader would
+   * choose another one and skip the records in between.
    */
   public void keepStart(long nowMs) {
     changes.keepStart();
     changes.send(nowMs);
   }
 
-  /** The first record that is not done with. */
+  /** Returns the share-partition start offset: the first record whose delivery is not complete. */
   public long startOffset() {
     return window.start();
   }
 
-  /** From where to read the log for the next member that asks. */
+  /** Returns the offset from which the next fetch reads the log. */
   public long fetchOffset() {
     return window.firstAvailable();
   }
 
-  /** Whether a member can get anything at all, if the log has more. */
+  /**
+   * Returns whether a member could acquire records: some are available, or the window is below the
+   * lock limit.
+   */
   public boolean hasRoom() {
     return window.firstAvailable() < window.end() || window.size() < settings.get().maxLocks();
   }
 
-  /** How many records members could get now, if the log ended at an offset. */
+  /** Returns how many records could be acquired now, given the log end offset. */
   public long available(long logEndOffset) {
     boolean isFull = window.size() >= settings.get().maxLocks();
     return window.availableCount() + (isFull ? 0 : Math.max(0, logEndOffset - window.end()));
   }
 
-  /** The log begins later now. */
+  /** Advances the window if the log start offset has moved past it. */
   public void onLogStart(long logStartOffset) {
     window.startAt(logStartOffset);
   }
 
   /**
-   * Hand records out.
+   * Acquires records for a member.
    *
-   * @param fetchOffset from where the log was read
-   * @param batches what it holds from there on, in order
-   * @return what the member has now; it may be nothing although there was something, which was for
-   *     nobody
+   * @param fetchOffset the offset from which the log was read
+   * @param batches the batches read from that offset, in order
+   * @return the acquired ranges; may be empty even if batches were read, for example control
+   *     batches
    */
   public List<AcquiredRecords> acquire(
       AcquireWish wish, long fetchOffset, List<FetchedBatch> batches, long nowMs) {
@@ -96,11 +100,12 @@ public final class SharePartition {
   }
 
   /**
-   * A member says what becomes of records that it has: of all or, if it lacks one of them, of none.
+   * Applies a member's acknowledgements atomically. None is applied unless the member holds all the
+   * records.
    *
-   * @param all in order, and {@linkplain Acknowledgement#areSound sound}
-   * @param answer told {@code NONE} once it counts, {@code INVALID_RECORD_STATE}, or why it could
-   *     not be written
+   * @param all {@linkplain Acknowledgement#areSound valid} batches, in order
+   * @param answer receives {@code NONE} once the change is persisted, {@code INVALID_RECORD_STATE},
+   *     or the write error
    */
   public void acknowledge(
       String memberId, List<Acknowledgement> all, Consumer<ErrorCode> answer, long nowMs) {
@@ -132,7 +137,10 @@ public final class SharePartition {
     changes.send(nowMs);
   }
 
-  /** What lies before the window is done with: nobody minds to be told once more. */
+  /**
+   * Returns whether the member holds the acknowledged records. Offsets before the window are
+   * complete, and acknowledging them again is harmless.
+   */
   private boolean has(String memberId, Acknowledgement one) {
     if (one.lastOffset() >= window.end()) {
       return false;
@@ -155,14 +163,17 @@ public final class SharePartition {
           switch (type) {
             case Acknowledgement.ACCEPT -> RecordState.ACKNOWLEDGED;
             case Acknowledgement.RELEASE -> returned(run.value(), now);
-            case Acknowledgement.GAP -> RecordState.ARCHIVED; // there is no record to be kept
+            // there is no record to dead-letter
+            case Acknowledgement.GAP -> RecordState.ARCHIVED;
             default -> givenUp(now);
           };
       asked.add(becomes(run, next));
     }
   }
 
-  /** A record that was handed out too often is not again. */
+  /**
+   * Returns the state of a released record: available, unless it has reached the delivery limit.
+   */
   private static RecordState returned(Delivery delivery, ShareSettings now) {
     return delivery.count() >= now.deliveryLimit() ? givenUp(now) : RecordState.AVAILABLE;
   }
@@ -172,14 +183,14 @@ public final class SharePartition {
   }
 
   /**
-   * Records to be taken to the topic for dead letters, each once. To be asked for after the state
-   * was read, and after each write.
+   * Returns the records to write to the dead-letter topic, each only once. Call it after the state
+   * is read and after each state write.
    */
   public List<GivenUp> takeGivenUp() {
     return dying.take();
   }
 
-  /** They are there, or cannot be taken there: that is all there is to be done with them. */
+  /** Archives records whose dead-letter write has succeeded or has been abandoned. */
   public void onKept(GivenUp records, long nowMs) {
     dying.onEnd(records);
     List<StateBatch> done = new ArrayList<>();
@@ -198,7 +209,7 @@ public final class SharePartition {
     return new StateBatch(run.first(), run.last(), next, run.value().count());
   }
 
-  /** A member is gone: others may have what it had. */
+  /** Releases all records acquired by a member that has left. */
   public void release(String memberId, long nowMs) {
     takeBack(delivery -> delivery.isHeldBy(memberId), nowMs);
   }
@@ -216,9 +227,9 @@ public final class SharePartition {
   }
 
   /**
-   * What came of a {@linkplain StateWriter write}.
+   * Handles the result of a {@linkplain StateWriter state write}.
    *
-   * @return whether there is an outcome; otherwise it is tried again
+   * @return true if the write is complete, false if it will be retried
    */
   public boolean onWritten(ErrorCode error, long nowMs) {
     boolean decided = changes.onWritten(error, nowMs);
@@ -228,36 +239,40 @@ public final class SharePartition {
               || error == ErrorCode.FENCED_STATE_EPOCH
               || error == ErrorCode.INVALID_REQUEST
               || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      lockEndMs = window.firstLockEndMs(); // what was not written is with its member again
+      // a failed write returns the records to their member
+      lockEndMs = window.firstLockEndMs();
       changes.send(nowMs);
     }
     return decided;
   }
 
   /**
-   * Whether the coordinator has another state than this: it must be read anew. It was set by an
-   * admin, or deleted, or another broker leads.
+   * Returns whether this state is stale and must be read again, because an admin reset or deleted
+   * it or another broker leads the partition.
    */
   public boolean isFenced() {
     return fenced;
   }
 
-  /** Whether nobody has any of its records, and nothing is left to write or to keep. */
+  /** Returns whether no record is acquired and no state write or dead-letter write is pending. */
   public boolean isIdle() {
     return changes.isIdle() && dying.isIdle() && window.firstLockEndMs() == Long.MAX_VALUE;
   }
 
-  /** Another takes its place: whoever waits is told why. */
+  /** Fails all waiting acknowledgements, because this instance is being discarded. */
   public void abandon(ErrorCode error) {
     changes.abandon(error);
   }
 
-  /** When {@link #onTime} wants to be called; {@link Long#MAX_VALUE} for never. */
+  /**
+   * Returns the time at which {@link #onTime} must next be called; {@link Long#MAX_VALUE} for
+   * never.
+   */
   public long wakeAtMs() {
     return Math.min(lockEndMs, changes.wakeAtMs());
   }
 
-  /** Time passed: locks end, and writes are tried again. */
+  /** Expires acquisition locks and retries failed state writes. */
   public void onTime(long nowMs) {
     changes.onTime(nowMs);
     if (lockEndMs <= nowMs) {

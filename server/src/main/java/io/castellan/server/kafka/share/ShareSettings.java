@@ -3,19 +3,16 @@ package io.castellan.server.kafka.share;
 import java.time.Duration;
 
 /**
- * What holds for the records of a share group.
+ * The group configs that govern record delivery in a share partition.
  *
- * @param lockMs how long a member may keep a record, {@code share.record.lock.duration.ms}
- * @param maxLocks how many records of a partition may be under way, {@code
- *     share.partition.max.record.locks}
- * @param deliveryLimit how often a record is handed out, {@code share.delivery.count.limit}
- * @param renews whether a member may keep a record for longer, {@code
- *     share.renew.acknowledge.enable}
- * @param committedOnly whether only records of committed transactions count, {@code
- *     share.isolation.level}
- * @param deadLetters whether records that are given up are kept in a topic, {@code
- *     errors.deadletterqueue.topic.name}
- * @param reset where a group begins to read a partition, {@code share.auto.offset.reset}
+ * @param lockMs the acquisition lock duration, {@code share.record.lock.duration.ms}
+ * @param maxLocks the maximum number of in-flight records, {@code share.partition.max.record.locks}
+ * @param deliveryLimit the maximum number of deliveries per record, {@code
+ *     share.delivery.count.limit}
+ * @param renews whether members may renew locks, {@code share.renew.acknowledge.enable}
+ * @param committedOnly whether {@code share.isolation.level} is read_committed
+ * @param deadLetters whether {@code errors.deadletterqueue.topic.name} is set
+ * @param reset the initial start offset, {@code share.auto.offset.reset}
  */
 public record ShareSettings(
     int lockMs,
@@ -26,7 +23,7 @@ public record ShareSettings(
     boolean deadLetters,
     Reset reset) {
 
-  /** Without a topic for dead letters. */
+  /** Creates a config without a dead-letter topic. */
   public ShareSettings(
       int lockMs,
       int maxLocks,
@@ -37,22 +34,22 @@ public record ShareSettings(
     this(lockMs, maxLocks, deliveryLimit, renews, committedOnly, false, reset);
   }
 
-  /** Where a group begins to read a partition. */
+  /** The strategy that chooses the initial start offset of a share partition. */
   public sealed interface Reset {
-    /** At its end. */
+    /** Starts at the end of the partition. */
     record Latest() implements Reset {}
 
-    /** At its start. */
+    /** Starts at the log start offset. */
     record Earliest() implements Reset {}
 
-    /** With the first record that is not older than this. */
+    /** Starts at the first record that is no older than the given age. */
     record Since(Duration age) implements Reset {}
 
     /**
-     * Reads the setting's text.
+     * Parses the config value.
      *
-     * @throws IllegalArgumentException when it is none of {@code latest}, {@code earliest} and
-     *     {@code by_duration:} with an ISO 8601 duration
+     * @throws IllegalArgumentException if it is not {@code latest}, {@code earliest}, or {@code
+     *     by_duration:} followed by an ISO 8601 duration
      */
     static Reset of(String text) {
       if (text.equals("latest")) {
@@ -69,11 +66,11 @@ public record ShareSettings(
             return new Since(age);
           }
         } catch (java.time.format.DateTimeParseException e) {
-          // said below
+          // reported below
         }
       }
       throw new IllegalArgumentException(
-          "share.auto.offset.reset: "
+          "Invalid value for share.auto.offset.reset: "
               + text
               + " (expected: latest, earliest or by_duration:PnDTnHnMn.nS)");
     }

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.share;
 
 /**
- * A range of records and what became of them.
+ * The persisted delivery state of a range of records.
  *
  * @param firstOffset inclusive
  * @param lastOffset inclusive
- * @param deliveryCount how often they have been delivered
+ * @param deliveryCount the number of deliveries of each record
  */
 public record StateBatch(
     long firstOffset, long lastOffset, RecordState state, short deliveryCount) {}

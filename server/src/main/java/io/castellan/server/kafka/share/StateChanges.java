@@ -7,12 +7,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * New states of records on their way to the coordinator: one write at a time, with all that has
- * come while the last was under way. Only what is written counts, and its members are answered
- * then. Owned by its share-partition.
+ * Sends a share partition's state changes to the share coordinator. One write is in flight at a
+ * time, and changes made in the meantime are batched into the next. Acknowledgements take effect,
+ * and complete, only once they are written. Owned by its share partition.
  */
 final class StateChanges {
-  /** How long a write is tried for. Clients wait for half a minute. */
+  /** How long a write is retried. Clients time out after 30 seconds. */
   private static final int PATIENCE_MS = 15_000;
 
   private static final int FIRST_PAUSE_MS = 100;
@@ -30,17 +30,23 @@ final class StateChanges {
   private long giveUpAtMs;
   private long retryAtMs = Long.MAX_VALUE;
 
-  /** What goes together. */
+  /** The changes that are sent in one write. */
   private static final class Parcel {
-    /** What members asked for: if it is not written, they have the records still. */
+    /**
+     * Changes from acknowledgements. They are rolled back if the write fails, so the members keep
+     * the records.
+     */
     final List<StateBatch> asked = new ArrayList<>();
 
-    /** What time or a member's end brought: it holds even if it cannot be written. */
+    /**
+     * Changes from lock expiry, departed members or dead-lettering. They apply even if the write
+     * fails.
+     */
     final List<StateBatch> forced = new ArrayList<>();
 
     final List<Consumer<ErrorCode>> answers = new ArrayList<>();
 
-    /** Whether the window's start alone is worth a write. */
+    /** Whether the start offset must be written even without other changes. */
     boolean startIsNews;
 
     boolean isEmpty() {
@@ -58,26 +64,26 @@ final class StateChanges {
   }
 
   /**
-   * Members want records to get a new state.
+   * Queues state changes from an acknowledgement.
    *
-   * @param answer told {@code NONE} once that counts, or why it never will
+   * @param answer receives {@code NONE} once they are persisted, or the error
    */
   void ask(List<StateBatch> batches, Consumer<ErrorCode> answer) {
     gathered.asked.addAll(batches);
     gathered.answers.add(answer);
   }
 
-  /** Records get a new state whatever comes. */
+  /** Queues state changes that apply even if the write fails. */
   void force(List<StateBatch> batches) {
     gathered.forced.addAll(batches);
   }
 
-  /** The window's start was chosen, and must be the same for the next leader. */
+  /** Queues a write of the newly chosen start offset, so that the next leader uses the same one. */
   void keepStart() {
     gathered.startIsNews = true;
   }
 
-  /** Send what has gathered, unless something is under way. */
+  /** Sends the queued changes unless a write is in progress. */
   void send(long nowMs) {
     if (sent == null && !gathered.isEmpty()) {
       sent = gathered;
@@ -99,9 +105,9 @@ final class StateChanges {
   }
 
   /**
-   * What came of the write.
+   * Handles the result of the write.
    *
-   * @return whether there is an outcome; otherwise it is tried again
+   * @return true if the write is complete, false if it will be retried
    */
   boolean onWritten(ErrorCode error, long nowMs) {
     Parcel parcel = sent;
@@ -128,7 +134,7 @@ final class StateChanges {
     return true;
   }
 
-  /** Another attempt may fare better. */
+  /** Returns whether the error is transient. */
   private static boolean isPassing(ErrorCode error) {
     return switch (error) {
       case NOT_COORDINATOR,
@@ -141,7 +147,7 @@ final class StateChanges {
     };
   }
 
-  /** What a member is told, who knows nothing of the coordinator. */
+  /** Maps a share coordinator error to the error for a share consumer. */
   static ErrorCode answerTo(ErrorCode error) {
     return switch (error) {
       case NONE, UNKNOWN_TOPIC_OR_PARTITION, GROUP_ID_NOT_FOUND -> error;
@@ -151,12 +157,12 @@ final class StateChanges {
     };
   }
 
-  /** When {@link #onTime} wants to be called. */
+  /** Returns the time at which {@link #onTime} must next be called. */
   long wakeAtMs() {
     return retryAtMs;
   }
 
-  /** Try again what has failed. */
+  /** Retries the failed write if its backoff has elapsed. */
   void onTime(long nowMs) {
     Parcel parcel = sent;
     if (parcel != null && retryAtMs <= nowMs) {
@@ -164,12 +170,12 @@ final class StateChanges {
     }
   }
 
-  /** Whether everything is written that is to be. */
+  /** Returns whether no change is queued or being written. */
   boolean isIdle() {
     return sent == null && gathered.isEmpty();
   }
 
-  /** Nothing will be written any more. */
+  /** Drops all pending changes and fails their callbacks. */
   void abandon(ErrorCode error) {
     List<Consumer<ErrorCode>> answers = new ArrayList<>(gathered.answers);
     if (sent != null) {

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.share;
 import java.util.List;
 
 /**
- * What the coordinator of a share group's state is to write down.
+ * A state update for the share coordinator.
  *
- * @param stateEpoch that was read with the state; an older one is refused
- * @param leaderEpoch of the partition's leader; an older one is refused
- * @param startOffset the first record that is not done with
- * @param completeCount how many records behind it are done with
- * @param batches what became of some records
+ * @param stateEpoch the state epoch that the leader read; a stale one is fenced
+ * @param leaderEpoch the partition's leader epoch; a stale one is fenced
+ * @param startOffset the share-partition start offset
+ * @param completeCount the number of records after the start offset whose delivery is complete
+ * @param batches the changed record states
  */
 public record StateWrite(
     ShareKey key,

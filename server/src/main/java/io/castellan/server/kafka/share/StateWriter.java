@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.share;
 
 /**
- * Brings what became of records to the coordinator of the group's state. What comes of it is told
- * to {@link SharePartition#onWritten}, once for every call, never during it.
+ * Sends share partition state changes to the share coordinator. Each call's result is reported to
+ * {@link SharePartition#onWritten} exactly once, and never from within the call.
  */
 public interface StateWriter {
-  /** Write; once, whatever comes of it. */
+  /** Sends one write, without retries. */
   void write(StateWrite write);
 }

@@ -3,17 +3,17 @@ package io.castellan.server.kafka.share;
 import java.util.List;
 
 /**
- * How far a group is with a partition, as the coordinator of its state has it.
+ * The state of a share partition as stored by the share coordinator.
  *
- * @param stateEpoch rises when an admin sets the offsets anew
- * @param startOffset the first record that is not done with; -1 before there is any
- * @param batches what became of some records behind it
+ * @param stateEpoch increases when an admin resets the offsets
+ * @param startOffset the share-partition start offset; -1 if it has not been chosen yet
+ * @param batches the record states from the start offset on
  */
 public record StoredState(int stateEpoch, long startOffset, List<StateBatch> batches) {
-  /** The start offset of a group that has not begun. */
+  /** The start offset of a share partition that has not been consumed yet. */
   public static final long NO_OFFSET = -1;
 
-  /** The same, beginning somewhere. */
+  /** Returns a copy with the given start offset. */
   public StoredState from(long offset) {
     return new StoredState(stateEpoch, offset, batches);
   }

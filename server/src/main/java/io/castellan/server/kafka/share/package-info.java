@@ -1,14 +1,14 @@
 /**
- * Share groups (KIP-932): their members read a partition together, record by record, each of which
- * is handed to one of them, who accepts it, gives it back, or lets the time run out.
+ * Record delivery for share groups (KIP-932). Members consume a partition together: each record is
+ * acquired by one member, which accepts it, releases it, rejects it, or lets its lock expire.
  *
- * <p>{@link io.castellan.server.kafka.share.SharePartition} is what the leader of a partition knows
- * of one group: a window over the log, from the first record that is not done with to the last that
- * was handed out. What became of records is told to the coordinator of the group's state (package
- * {@code share.state}) before members hear that it counts; who holds a record now is not, as in
- * stock, so that another leader hands it out again.
+ * <p>{@link io.castellan.server.kafka.share.SharePartition} is the partition leader's state for one
+ * group: the in-flight window from the share-partition start offset to the last acquired record.
+ * State changes are written to the share coordinator before an acknowledgement succeeds. As in
+ * Apache Kafka, acquisitions are not persisted, so a new leader delivers acquired records again.
  *
- * <p>Pure: events and the time come in, and what is to be written goes out through a port.
+ * <p>These classes do no I/O: events and the current time are passed in, and writes go out through
+ * an interface.
  */
 @NullMarked
 package io.castellan.server.kafka.share;

@@ -24,15 +24,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that a share group has given up, as they come into its topic for them: headers say where
- * they are from and why they are there, in the words of stock; with the key and the value, if the
- * group wants them. Used once, by a thread that has time.
+ * Builds a batch for a share group's dead-letter topic. Headers give each record's origin and
+ * failure cause, as in Apache Kafka. The key and value are copied if the group is configured to.
+ * Each instance is used once, on a thread that may block.
  */
 final class DeadLetterBatch {
-  /** What is read at a time, and after how much of keys and values the rest is left for later. */
+  /**
+   * The size of one log read, and the limit on copied keys and values after which the rest is left
+   * for the next batch.
+   */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
-  /** What a record takes besides key and value. */
+  /** The estimated size of a record apart from its key and value. */
   private static final int HEADER_BYTES = 1024;
 
   private record Content(byte @Nullable [] key, byte @Nullable [] value) {
@@ -49,8 +52,10 @@ final class DeadLetterBatch {
   private long contentBytes;
 
   /**
-   * @param from where the records are
-   * @param maxBytes the largest batch that their topic takes
+   * Creates a builder.
+   *
+   * @param from the source partition
+   * @param maxBytes the maximum batch size of the dead-letter topic
    */
   DeadLetterBatch(String groupId, TopicPartition from, GivenUp records, int maxBytes) {
     this.groupId = groupId;
@@ -60,15 +65,15 @@ final class DeadLetterBatch {
   }
 
   /**
-   * Reads keys and values.
+   * Reads the keys and values of the source records.
    *
-   * @param first of which record on
-   * @return the record behind the last that was looked for
+   * @param first the first offset to read
+   * @return the offset after the last record examined
    */
   long read(LogView view, long first) throws IOException, InvalidRecordException {
     LogSlice slice = view.read(first, MAX_READ_BYTES, Isolation.HIGH_WATERMARK, true).slice();
     if (slice == null) {
-      return records.lastOffset() + 1; // they are deleted
+      return records.lastOffset() + 1; // the source records have been deleted
     }
     ByteBuf buffer = Unpooled.buffer(slice.sizeInBytes());
     try {
@@ -90,7 +95,10 @@ final class DeadLetterBatch {
     return Math.max(next, first + 1);
   }
 
-  /** Returns the first record that was left for the next time, or -1 if none was. */
+  /**
+   * Reads one source batch. Returns the first offset left for the next call, or -1 if none was
+   * left.
+   */
   private long read(RecordBatch batch, long first) throws InvalidRecordException {
     int maxRecordBytes = Expansion.maxForRequest(batch.sizeInBytes());
     try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes)) {
@@ -116,10 +124,10 @@ final class DeadLetterBatch {
   }
 
   /**
-   * Writes as many records as go into one batch.
+   * Writes as many records as fit into one batch.
    *
-   * @param until behind the last one that may be written
-   * @return the record behind the last one that was
+   * @param until the exclusive upper bound of the source offsets
+   * @return the offset after the last record written
    */
   long write(ByteBuf out, long first, long until, long nowMs) {
     RecordBatchBuilder builder = new RecordBatchBuilder(out);

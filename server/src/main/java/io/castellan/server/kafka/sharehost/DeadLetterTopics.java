@@ -36,9 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes what share groups give up into topics that are for that (KIP-1191). Each group names its
- * own, and the topic must allow it. What cannot be written for some seconds is given up after all:
- * the group must go on.
+ * Writes rejected and undeliverable share group records to dead-letter topics (KIP-1191). Each
+ * group names its own topic, which must have dead-lettering enabled. Records that cannot be written
+ * after a few retries are dropped, so that the group keeps making progress.
  */
 public final class DeadLetterTopics implements DeadLetters {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterTopics.class);
@@ -52,22 +52,22 @@ public final class DeadLetterTopics implements DeadLetters {
   private static final int MAX_BATCH_BYTES = 1_048_588;
 
   /**
-   * What holds for a group.
+   * The dead-letter config of a group.
    *
-   * @param topic where its records go; empty for nowhere
-   * @param copies whether with keys and values
+   * @param topic the dead-letter topic; empty if there is none
+   * @param copies whether keys and values are copied
    */
   public record Wish(String topic, boolean copies) {}
 
-  /** What is done about the topics themselves. */
+  /** The operations needed on the dead-letter topics themselves. */
   public interface Topics {
-    /** Have one made. */
+    /** Requests the creation of a topic. */
     void create(String name);
 
     /**
-     * Read a topic's settings: whoever makes one tells them only to brokers that get a replica.
+     * Loads a topic's config. On creation, the config is sent only to brokers that host a replica.
      *
-     * @param then runs when they are known
+     * @param then runs once the config is loaded
      */
     void learnSettings(String name, Runnable then);
   }
@@ -82,16 +82,18 @@ public final class DeadLetterTopics implements DeadLetters {
   private final Executor worker;
   private final Set<String> complaints = ConcurrentHashMap.newKeySet();
 
-  /** Topics that are being created: they are known before their settings are. */
+  /** The topics being created. Their metadata arrives before their config. */
   private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param wishes of groups, by their names, as they are now
-   * @param rules as they are now
-   * @param partitions that are hosted here
-   * @param links to other brokers
-   * @param timer runs what is brief
-   * @param worker has time
+   * Creates the producer.
+   *
+   * @param wishes looks up a group's current dead-letter config by group id
+   * @param rules supplies the current broker config
+   * @param partitions the partitions hosted on this broker
+   * @param links the connections to other brokers
+   * @param timer schedules retries
+   * @param worker runs the steps that may block
    */
   public DeadLetterTopics(
       Function<String, Wish> wishes,
@@ -117,21 +119,21 @@ public final class DeadLetterTopics implements DeadLetters {
     new Way(key, from, records, done).run(Way::goOn);
   }
 
-  /** Why nothing can be written for a group; null when it can, or could if its topic were there. */
+  /** Returns the reason why the topic cannot be used; null if it can, or if it can be created. */
   private @Nullable String objection(Wish wish, @Nullable TopicImage topic) {
     DeadLetterSettings now = rules.get();
     if (!wish.topic.startsWith(now.prefix())) {
-      return "its name does not begin with " + now.prefix();
+      return "the topic name does not start with the required prefix " + now.prefix();
     }
     if (topic == null) {
-      return now.creates() ? null : "it does not exist";
+      return now.creates() ? null : "the topic does not exist and automatic creation is disabled";
     }
     return Boolean.parseBoolean(cluster.get().topicConfig(wish.topic).get(ALLOWS))
         ? null
-        : ALLOWS + " is not set";
+        : ALLOWS + " is not set to true on the topic";
   }
 
-  /** The way of some records, a batch at a time. */
+  /** Writes one range of records to the dead-letter topic, a batch at a time. */
   private final class Way {
     private final ShareKey key;
     private final PartitionProxy from;
@@ -149,7 +151,10 @@ public final class DeadLetterTopics implements DeadLetters {
       this.next = records.firstOffset();
     }
 
-    /** Do a step on the worker. Whatever is wrong with it, the group must go on. */
+    /**
+     * Runs a step on the worker. Any exception completes the task, so that the group is not
+     * blocked.
+     */
     void run(Consumer<Way> step) {
       worker.execute(
           () -> {
@@ -157,7 +162,8 @@ public final class DeadLetterTopics implements DeadLetters {
               step.accept(this);
             } catch (RuntimeException e) {
               log.error(
-                  "records of a share group are given up and not kept group={} partition={}",
+                  "Failed to write share group records to the dead-letter topic, archiving them"
+                      + " without a copy group={} partition={}",
                   key.groupId(),
                   key.partition(),
                   e);
@@ -182,7 +188,8 @@ public final class DeadLetterTopics implements DeadLetters {
       } else if (objection != null) {
         if (complaints.add(key.groupId() + " " + objection)) {
           log.warn(
-              "records of a share group are given up and not kept group={} topic={} reason={}",
+              "Cannot use the dead-letter topic of a share group, archiving records without a copy"
+                  + " group={} topic={} reason={}",
               key.groupId(),
               wish.topic,
               objection);
@@ -210,9 +217,14 @@ public final class DeadLetterTopics implements DeadLetters {
       try {
         until = wish.copies ? Math.min(until, batch.read(from.view(), next)) : until;
       } catch (IOException | StorageException | InvalidRecordException e) {
-        log.warn("records are given up and cannot be read partition={}", from.topicPartition(), e);
+        log.warn(
+            "Failed to read records for the dead-letter topic, writing them without keys and values"
+                + " partition={}",
+            from.topicPartition(),
+            e);
       }
-      ByteBuf out = Unpooled.buffer(); // a link that fails releases nothing
+      // unpooled, because a failing link does not release the buffer
+      ByteBuf out = Unpooled.buffer();
       long after = batch.write(out, next, until, timer.clock().wallClockMs());
       send(
           topic,
@@ -238,8 +250,9 @@ public final class DeadLetterTopics implements DeadLetters {
         timer.execute(() -> timer.schedule(pauseMs, () -> run(Way::goOn)));
       } else {
         log.error(
-            "records of a share group are given up and could not be kept group={} partition={}"
-                + " offsets={} to {} reason={}",
+            "Failed to write share group records to the dead-letter topic after retries, archiving"
+                + " them without a copy group={} partition={} firstOffset={} lastOffset={}"
+                + " reason={}",
             key.groupId(),
             from.topicPartition(),
             next,
@@ -251,10 +264,10 @@ public final class DeadLetterTopics implements DeadLetters {
   }
 
   /**
-   * Write a batch.
+   * Produces a batch to the dead-letter topic.
    *
-   * @param out is released
-   * @param outcome told what went wrong; nothing when nothing did
+   * @param out the batch, which is released
+   * @param outcome receives the error text, or an empty string on success
    */
   private void send(TopicImage topic, int number, ByteBuf out, Consumer<String> outcome) {
     PartitionProxy hosted = partitions.find(topic.name(), number);
@@ -276,7 +289,7 @@ public final class DeadLetterTopics implements DeadLetters {
         partition == null ? null : links.to(cluster.get().broker(partition.leader()));
     if (leader == null) {
       out.release();
-      outcome.accept("no leader");
+      outcome.accept("the partition has no leader");
       return;
     }
     leader.send(

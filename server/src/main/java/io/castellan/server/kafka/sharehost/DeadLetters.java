@@ -4,13 +4,13 @@ import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.share.GivenUp;
 import io.castellan.server.kafka.share.ShareKey;
 
-/** Keeps what share groups give up, where they want that. From any thread. */
+/** Writes share group records to the group's dead-letter topic, if it has one. Thread-safe. */
 public interface DeadLetters {
   /**
-   * Keep records.
+   * Writes a range of records.
    *
-   * @param from where they are
-   * @param done run once, by any thread: they are kept, or cannot be
+   * @param from the source partition
+   * @param done runs once, on any thread, when the records are written or the write is abandoned
    */
   void keep(ShareKey key, PartitionProxy from, GivenUp records, Runnable done);
 }

@@ -22,9 +22,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Tells where partitions end, whoever leads them. From any thread; answers come on any. */
+/**
+ * Looks up the high watermarks of partitions, locally or from their leaders. Thread-safe; callbacks
+ * may run on any thread.
+ */
 public final class LogEnds {
-  /** Every broker that can be in a cluster with this one knows it. */
+  /** The ListOffsets version, supported by every broker that can be in a cluster with this one. */
   private static final int VERSION = 5;
 
   private static final long LATEST = -1;
@@ -35,9 +38,11 @@ public final class LogEnds {
   private final PerBroker<BrokerLink> peers;
 
   /**
-   * @param partitions that are hosted here
-   * @param cluster says who leads the others
-   * @param peers the ways to other brokers
+   * Creates a finder.
+   *
+   * @param partitions the partitions hosted on this broker
+   * @param cluster supplies the current partition leaders
+   * @param peers the connections to other brokers
    */
   public LogEnds(
       PartitionTable partitions, Supplier<ClusterImage> cluster, PerBroker<BrokerLink> peers) {
@@ -47,18 +52,18 @@ public final class LogEnds {
   }
 
   /**
-   * Look for the high watermark of a partition.
+   * Looks up the high watermark of a partition.
    *
-   * @param found told it, or -1 when its leader cannot be asked
+   * @param found receives it, or -1 if the leader is unavailable
    */
   public void find(TopicPartition partition, Consumer<Long> found) {
     find(Set.of(partition), ends -> found.accept(ends.getOrDefault(partition, UNKNOWN)));
   }
 
   /**
-   * Look for the high watermarks of partitions, with one question to each of their leaders.
+   * Looks up the high watermarks of partitions, with one request per leader.
    *
-   * @param found told them once, without those whose leaders cannot be asked
+   * @param found called once; partitions whose leader is unavailable are omitted
    */
   public void find(Collection<TopicPartition> wanted, Consumer<Map<TopicPartition, Long>> found) {
     Map<TopicPartition, Long> ends = new ConcurrentHashMap<>();

@@ -25,20 +25,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of share groups that one other broker coordinates: a request for each question. From
- * any thread.
+ * A client for the share coordinator on one other broker. Sends one request per call. Thread-safe.
  */
 public final class RemoteState {
   private static final Logger log = LoggerFactory.getLogger(RemoteState.class);
 
   private final BrokerLink link;
 
-  /** Asks through a link. */
+  /** Creates a client that uses the given connection. */
   public RemoteState(BrokerLink link) {
     this.link = link;
   }
 
-  /** Sends a question whose answer has one partition. */
+  /** Sends a request for a single partition and extracts that partition's result. */
   private <R extends Record, P> void ask(
       ApiKey api,
       Record request,
@@ -53,8 +52,8 @@ public final class RemoteState {
         type,
         new Reply<R>() {
           @Override
-          public void onAnswer(R answer) {
-            P partition = partitionOf.apply(answer);
+          public void onAnswer(R response) {
+            P partition = partitionOf.apply(response);
             if (partition == null) {
               refused.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
             } else {
@@ -64,7 +63,7 @@ public final class RemoteState {
 
           @Override
           public void onFailure(String reason) {
-            log.debug("share state not reached api={} reason={}", api, reason);
+            log.debug("Request to the share coordinator failed api={} reason={}", api, reason);
             refused.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
           }
         });
@@ -74,7 +73,7 @@ public final class RemoteState {
     return all.isEmpty() ? null : all.get(0);
   }
 
-  /** See {@link StateStore#read}. */
+  /** Sends ReadShareGroupState; see {@link StateStore#read}. */
   void read(ShareKey key, int leaderEpoch, BiConsumer<ErrorCode, @Nullable StoredState> answer) {
     ask(
         ApiKey.READ_SHARE_GROUP_STATE,
@@ -108,7 +107,7 @@ public final class RemoteState {
     return new StoredState(partition.stateEpoch(), partition.startOffset(), batches);
   }
 
-  /** See {@link StateStore#write}. */
+  /** Sends WriteShareGroupState; see {@link StateStore#write}. */
   void write(StateWrite write, Consumer<ErrorCode> answer) {
     ShareKey key = write.key();
     ask(
@@ -141,7 +140,7 @@ public final class RemoteState {
         answer);
   }
 
-  /** See {@link StateStore#initialize}. */
+  /** Sends InitializeShareGroupState; see {@link StateStore#initialize}. */
   void initialize(ShareKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> answer) {
     ask(
         ApiKey.INITIALIZE_SHARE_GROUP_STATE,
@@ -160,7 +159,7 @@ public final class RemoteState {
         answer);
   }
 
-  /** See {@link StateStore#delete}. */
+  /** Sends DeleteShareGroupState; see {@link StateStore#delete}. */
   void delete(ShareKey key, Consumer<ErrorCode> answer) {
     ask(
         ApiKey.DELETE_SHARE_GROUP_STATE,
@@ -177,7 +176,7 @@ public final class RemoteState {
         answer);
   }
 
-  /** See {@link StateStore#summary}. */
+  /** Sends ReadShareGroupStateSummary; see {@link StateStore#summary}. */
   void summary(ShareKey key, BiConsumer<ErrorCode, StateSummary> answer) {
     ask(
         ApiKey.READ_SHARE_GROUP_STATE_SUMMARY,

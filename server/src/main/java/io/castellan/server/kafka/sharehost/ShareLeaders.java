@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions that this broker leads, as share groups read them. From any thread; answers come
- * on the partition's lane, and must only hand over to another thread.
+ * Manages the share partitions of the topic partitions that this broker leads. Thread-safe.
+ * Callbacks run on the share partition's lane and must only hand off to another thread.
  */
 public final class ShareLeaders implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ShareLeaders.class);
@@ -31,16 +31,17 @@ public final class ShareLeaders implements AutoCloseable {
   private final DeadLetters deadLetters;
   private final Function<String, ShareSettings> settings;
 
-  /** Each is looked up, made and removed on its own lane only. */
+  /** The share partition holders. Each is looked up, created and removed only on its own lane. */
   private final Map<ShareKey, ShareSeat> seats = new ConcurrentHashMap<>();
 
   private final AtomicBoolean started = new AtomicBoolean();
 
   /**
-   * @param lanes not started: they are when the first group comes, and closed with this
-   * @param store has the groups' state
-   * @param deadLetters keeps what groups give up
-   * @param settings of a group, by its name, as they are now
+   * Creates a manager.
+   *
+   * @param lanes unstarted lanes, which are started on first use and closed with this manager
+   * @param store reads and writes share partition state
+   * @param settings looks up a group's current config by group id
    */
   public ShareLeaders(
       LaneGroup lanes,
@@ -82,12 +83,12 @@ public final class ShareLeaders implements AutoCloseable {
   }
 
   /**
-   * Hand records of a partition to a member.
+   * Acquires records of a partition for a member.
    *
-   * @param maxBytes how much to read; the first batch may be larger
-   * @param wake woken, if there is nothing now, when records come back that others had; those that
-   *     are appended are for the caller to await
-   * @param found told what the member gets, which is nothing while the state cannot be read
+   * @param maxBytes the maximum number of bytes to read; the first batch may exceed it
+   * @param wake registered if nothing is acquired, and woken when released records become
+   *     available; the caller must wait for new appends itself
+   * @param found receives the result, which is empty while the share state cannot be read
    */
   public void fetch(
       ShareKey key,
@@ -106,7 +107,10 @@ public final class ShareLeaders implements AutoCloseable {
                   try {
                     reading = ShareReader.read(core, asked.view(), now, wish, maxBytes, nowMs);
                   } catch (StorageException e) {
-                    log.error("read failed partition={}", asked.topicPartition(), e);
+                    log.error(
+                        "Failed to read the log for a share fetch partition={}",
+                        asked.topicPartition(),
+                        e);
                     reading = ShareReading.nothing(ErrorCode.KAFKA_STORAGE_ERROR);
                   }
                   if (reading.slice() == null) {
@@ -118,7 +122,8 @@ public final class ShareLeaders implements AutoCloseable {
   }
 
   /**
-   * See {@link ShareReader#readyBytes}. An error counts as enough, so that the fetch reports it.
+   * Reports how many bytes a fetch could return; see {@link ShareReader#readyBytes}. An error
+   * counts as enough bytes, so that the fetch reports it.
    */
   public void readyBytes(
       ShareKey key, PartitionProxy partition, int wantedBytes, IntConsumer ready) {
@@ -140,8 +145,8 @@ public final class ShareLeaders implements AutoCloseable {
   }
 
   /**
-   * What a member is told who cannot be served now. That the coordinator of the state is away, or
-   * has not heard of the group yet, means nothing to him: there are no records for the moment.
+   * Maps an error to the ShareFetch error. An unavailable share coordinator or an uninitialized
+   * share partition just yields an empty response.
    */
   private static ErrorCode toMember(ErrorCode error) {
     return switch (error) {
@@ -151,7 +156,10 @@ public final class ShareLeaders implements AutoCloseable {
     };
   }
 
-  /** See {@link io.castellan.server.kafka.share.SharePartition#acknowledge}. */
+  /**
+   * Applies acknowledgements; see {@link
+   * io.castellan.server.kafka.share.SharePartition#acknowledge}.
+   */
   public void acknowledge(
       ShareKey key,
       PartitionProxy partition,
@@ -167,7 +175,7 @@ public final class ShareLeaders implements AutoCloseable {
                 error -> answer.accept(toSpeaker(error))));
   }
 
-  /** What a member is told who says what becomes of records, when nothing is known of them. */
+  /** Maps an error to the acknowledgement error for a share partition that could not be loaded. */
   private static ErrorCode toSpeaker(ErrorCode error) {
     ErrorCode told = toMember(error);
     return told != ErrorCode.NONE
@@ -177,7 +185,10 @@ public final class ShareLeaders implements AutoCloseable {
             : ErrorCode.COORDINATOR_NOT_AVAILABLE;
   }
 
-  /** See {@link io.castellan.server.kafka.share.SharePartition#release}. */
+  /**
+   * Releases a member's records; see {@link
+   * io.castellan.server.kafka.share.SharePartition#release}.
+   */
   public void release(ShareKey key, String memberId) {
     lane(key)
         .execute(
@@ -189,7 +200,7 @@ public final class ShareLeaders implements AutoCloseable {
             });
   }
 
-  /** Nobody of a group reads here any more. */
+  /** Evicts the share partitions of a group that has no more share sessions on this broker. */
   public void dismiss(String groupId) {
     for (ShareKey key : seats.keySet()) {
       if (key.groupId().equals(groupId)) {
@@ -205,7 +216,7 @@ public final class ShareLeaders implements AutoCloseable {
     }
   }
 
-  /** What holds for a group. */
+  /** Returns a group's current config. */
   public ShareSettings settings(String groupId) {
     return settings.apply(groupId);
   }

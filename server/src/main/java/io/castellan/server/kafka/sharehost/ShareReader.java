@@ -17,10 +17,11 @@ import io.castellan.server.kafka.share.ShareSettings;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads a partition's log for the members of a share group. Holds no state. */
+/** Reads a partition's log for share fetches. Stateless. */
 final class ShareReader {
   /**
-   * What is for nobody may be long; whoever waits for more must not hold the lane for all of it.
+   * Limits the reads per fetch, so that a long run of undeliverable batches does not block the
+   * lane.
    */
   private static final int MAX_READS = 20;
 
@@ -30,7 +31,9 @@ final class ShareReader {
     return settings.committedOnly() ? Isolation.COMMITTED : Isolation.HIGH_WATERMARK;
   }
 
-  /** Where a group begins that has never read the partition. */
+  /**
+   * Returns the start offset of a new share partition, according to the auto offset reset config.
+   */
   static long firstOffset(LogView view, ShareSettings settings, long wallClockMs) {
     ShareSettings.Reset reset = settings.reset();
     if (reset instanceof ShareSettings.Reset.Earliest) {
@@ -46,8 +49,8 @@ final class ShareReader {
   }
 
   /**
-   * How many bytes a member could get now, counted up to {@code wantedBytes}, without acquiring
-   * them. Where waiting for appends would not help, the result is {@code wantedBytes}.
+   * Returns how many bytes a member could fetch now, up to {@code wantedBytes}, without acquiring
+   * them. Returns {@code wantedBytes} if waiting for appends would not help.
    */
   static int readyBytes(
       SharePartition core, LogView view, ShareSettings settings, int wantedBytes) {
@@ -65,7 +68,7 @@ final class ShareReader {
     return ready;
   }
 
-  /** Acquires records for a member, with the batches that they are in. */
+  /** Acquires records for a member and returns them with the batches that contain them. */
   static ShareReading read(
       SharePartition core,
       LogView view,
@@ -79,7 +82,7 @@ final class ShareReader {
       LogRead read = view.read(offset, maxBytes, isolation(settings), true);
       LogSlice slice = read.slice();
       if (slice == null) {
-        // An offset beyond the end is one that the log has lost: the group waits until it is back.
+        // An offset beyond the log end means that the log lost records; wait until it grows back.
         return ShareReading.nothing(
             read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NONE : read.error());
       }
@@ -105,7 +108,7 @@ final class ShareReader {
     return ShareReading.nothing(ErrorCode.NONE);
   }
 
-  /** Which batches have something for a member. */
+  /** Converts the batches, marking control batches and those of aborted transactions as skipped. */
   private static List<FetchedBatch> judged(
       List<SlicedBatch> batches,
       LogView view,
@@ -131,7 +134,7 @@ final class ShareReader {
         && txn.lastOffset() >= batch.lastOffset();
   }
 
-  /** Only the batches that have some of the records. */
+  /** Trims the slice to the batches that span the acquired records. */
   private static LogSlice part(
       LogSlice slice, List<SlicedBatch> batches, List<AcquiredRecords> acquired) {
     long first = acquired.get(0).firstOffset();

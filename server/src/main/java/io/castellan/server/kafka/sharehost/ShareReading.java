@@ -7,22 +7,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member gets of a partition.
+ * The result of a share fetch for one partition.
  *
- * @param error {@code NONE}, or why it gets nothing
- * @param slice the batches that the records are in, which whoever has this owns; null for none
- * @param acquired the records; others in the batches are not for the member
- * @param lockMs for how long it has them
+ * @param slice the batches that contain the records, owned by the holder of this result; null if
+ *     there are none
+ * @param acquired the acquired ranges; the member must ignore other records in the batches
+ * @param lockMs the acquisition lock duration
  */
 public record ShareReading(
     ErrorCode error, @Nullable LogSlice slice, List<AcquiredRecords> acquired, int lockMs) {
 
-  /** It gets nothing. */
+  /** Returns a result without records. */
   public static ShareReading nothing(ErrorCode error) {
     return new ShareReading(error, null, List.of(), 0);
   }
 
-  /** How many records it gets. */
+  /** Returns the number of acquired records. */
   public long count() {
     return acquired.stream().mapToLong(AcquiredRecords::count).sum();
   }

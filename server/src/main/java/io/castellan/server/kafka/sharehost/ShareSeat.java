@@ -21,18 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The place of one partition as one group reads it: empty until somebody asks, then what the
- * coordinator has of it, until another broker leads, the coordinator has something else, or nobody
- * has asked for a while. Owned by its lane.
+ * Holds one share partition on its leader. The state is read from the share coordinator on first
+ * use, and unloaded when leadership moves, the state is fenced, or it has been idle for a while.
+ * Owned by its lane.
  */
 final class ShareSeat {
   private static final Logger log = LoggerFactory.getLogger(ShareSeat.class);
 
-  /** What is not asked for is read again when it is; it costs a question to the coordinator. */
+  /**
+   * How long an unused share partition stays loaded. Reloading it costs one share coordinator
+   * request.
+   */
   private static final long IDLE_MS = 300_000;
 
   /**
-   * How long after a member was woken the records are looked for again; twice as long each time.
+   * The delay after waking a member before checking for unclaimed records. Doubles on each check.
    */
   private static final long LOOK_AGAIN_MS = 10;
 
@@ -49,7 +52,7 @@ final class ShareSeat {
   private int leaderEpoch = -1;
   private boolean loading;
 
-  /** Nobody of the group reads here any more. */
+  /** Whether the group has no more share sessions on this broker. */
   private boolean dismissed;
 
   private boolean looksAgain;
@@ -58,17 +61,18 @@ final class ShareSeat {
   private long alarmAtMs = Long.MAX_VALUE;
   private long usedMs;
 
-  /** Something to do with the partition. */
+  /** An operation on the loaded share partition. */
   interface Task {
-    /** Do it. On the lane. */
+    /** Runs the operation on the lane. */
     void run(SharePartition core, PartitionProxy partition, ShareSettings settings, long nowMs);
   }
 
   private record Waiting(Task task, Consumer<ErrorCode> refused) {}
 
   /**
-   * @param whenVacant run on the lane when nothing is in memory any more, nor will be unless
-   *     somebody asks
+   * Creates an empty holder.
+   *
+   * @param whenVacant runs on the lane when nothing is loaded, loading or queued
    */
   ShareSeat(
       ShareKey key,
@@ -90,9 +94,9 @@ final class ShareSeat {
   }
 
   /**
-   * Do something with the partition, after its state has been read.
+   * Runs a task on the share partition, reading its state first if necessary.
    *
-   * @param refused told instead why that cannot be
+   * @param refused called instead if the task cannot run
    */
   void use(PartitionProxy asked, Task task, Consumer<ErrorCode> refused) {
     usedMs = now();
@@ -116,11 +120,11 @@ final class ShareSeat {
   }
 
   /**
-   * Whether nobody else can have led since the state was read. With ZooKeeper the epoch also rises
-   * when a follower stops and the leader stays: what members have is theirs still. No other broker
-   * has an epoch between two that follow one another; when more are missing, one may have led, and
-   * the state is read anew. The coordinator goes on with the epoch of that reading, which is older
-   * than that of any other leader.
+   * Returns whether no other broker can have led the partition since the state was read. In
+   * ZooKeeper mode the leader epoch also rises when a follower stops, and acquisitions must survive
+   * that. An increase by one leaves no epoch for another leader; after a larger gap the state is
+   * read again. Writes keep using the epoch of the read, which is lower than that of any later
+   * leader.
    */
   private boolean stillLeads(PartitionProxy asked, PartitionRole role, SharePartition current) {
     if (!role.leads() || !asked.equals(partition) || current.isFenced()) {
@@ -132,7 +136,7 @@ final class ShareSeat {
     return role.leaderEpoch() == leaderEpoch;
   }
 
-  /** Do something with the partition, if there is something in memory. */
+  /** Runs a task only if the share partition is loaded. */
   void useIfLoaded(Task task) {
     if (core != null && partition != null) {
       task.run(core, partition, settings.get(), now());
@@ -152,7 +156,10 @@ final class ShareSeat {
     List<Waiting> all = List.copyOf(waiting);
     waiting.clear();
     if (state == null) {
-      log.debug("share state not read key={} error={}", key, error);
+      log.debug(
+          "Failed to read share partition state from the share coordinator key={} error={}",
+          key,
+          error);
       refuse(all, error);
       return;
     }
@@ -161,7 +168,10 @@ final class ShareSeat {
     try {
       known = begins ? state.from(firstOffset(asked)) : state;
     } catch (StorageException e) {
-      log.error("share group cannot begin, its partition cannot be read key={}", key, e);
+      log.error(
+          "Failed to read the log to determine the start offset of a share partition key={}",
+          key,
+          e);
       refuse(all, ErrorCode.KAFKA_STORAGE_ERROR);
       return;
     }
@@ -181,7 +191,7 @@ final class ShareSeat {
     if (begins) {
       fresh.keepStart(now());
     }
-    log.debug("share state read key={} startOffset={}", key, known.startOffset());
+    log.debug("Loaded share partition state key={} startOffset={}", key, known.startOffset());
     keepGivenUp(fresh, asked);
     all.forEach(one -> use(asked, one.task, one.refused));
   }
@@ -197,11 +207,15 @@ final class ShareSeat {
 
   private void onWritten(SharePartition writer, ErrorCode error) {
     if (!writer.equals(core)) {
-      return; // another has taken its place meanwhile
+      return; // the share partition was unloaded in the meantime
     }
     boolean decided = writer.onWritten(error, now());
     if (writer.isFenced()) {
-      log.info("share state was changed by others, it is read anew key={} error={}", key, error);
+      log.info(
+          "Share partition was fenced by the share coordinator and will be reloaded key={}"
+              + " error={}",
+          key,
+          error);
       empty(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else if (decided) {
       PartitionProxy read = partition;
@@ -232,8 +246,8 @@ final class ShareSeat {
   }
 
   /**
-   * Nobody of the group reads here any more: what is in memory goes once it is written. The group
-   * may be deleted, or set to other offsets, before somebody comes again.
+   * Unloads the share partition once its pending writes complete, because the group has no more
+   * sessions here. The group may be deleted, or its offsets reset, before it fetches again.
    */
   void dismiss() {
     dismissed = true;
@@ -242,19 +256,19 @@ final class ShareSeat {
     }
   }
 
-  /** Have a member woken when there may be records that were not there before. */
+  /** Registers a waiting fetch, to be woken when records may have become available. */
   void await(ShareWake wake) {
     wakes.removeIf(ShareWake::isDone);
     wakes.add(wake);
   }
 
   /**
-   * Wakes no more members than there are records, those first who have waited longest. Hundreds may
-   * wait, and each that is woken asks all of its partitions again; most writes only say that
-   * records are done with, which leaves nothing for anybody.
+   * Wakes at most one waiting fetch per available record, longest waiting first. Hundreds may be
+   * waiting, each woken fetch retries all its partitions, and most writes only complete records
+   * without making any available.
    *
-   * <p>Whoever is woken may have found enough in other partitions, and not come for them. So they
-   * are looked for once more a moment later, for the next one.
+   * <p>A woken fetch may be satisfied by other partitions and leave the records here, so
+   * availability is checked again shortly afterwards.
    */
   private void wakeForRecords(SharePartition current, long againMs) {
     PartitionProxy read = partition;
@@ -307,8 +321,8 @@ final class ShareSeat {
   }
 
   /**
-   * Give up the place, unless whoever is served right now needs it: when the leader's epoch has
-   * risen, the state is read anew, and there must not be a second place that does the same.
+   * Removes this holder unless the current task has started a reload. That happens after a leader
+   * epoch change, and there must never be two holders for one share partition.
    */
   private void vacate() {
     lane.execute(

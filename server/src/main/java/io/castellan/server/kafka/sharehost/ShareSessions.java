@@ -12,21 +12,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which partitions the members of share groups read here, as many members as {@code
- * group.share.max.share.sessions}. A member names its partitions once, and then only what changes;
- * the epoch of its requests rises by one, so that none is missed. Any thread.
+ * The share sessions on this broker, limited by {@code group.share.max.share.sessions}. A member
+ * sends its partitions once and then only changes. The session epoch increases by one per request,
+ * so a missed request is detected. Thread-safe.
  */
 public final class ShareSessions {
-  /** The epoch of a request that begins a session. */
+  /** The epoch of a request that opens a session. */
   public static final int FIRST = 0;
 
-  /** The epoch of a request that ends a session. */
+  /** The epoch of a request that closes a session. */
   public static final int LAST = -1;
 
-  /** They are what a session costs. */
+  /** The maximum number of partitions per session, which bounds its memory. */
   private static final int MAX_PARTITIONS = 100_000;
 
-  /** An estimate of the heap that a partition of a session takes. */
+  /** The estimated heap size of one partition in a session. */
   private static final int PARTITION_BYTES = 64;
 
   private final int maxSessions;
@@ -36,17 +36,17 @@ public final class ShareSessions {
   private record Name(String groupId, String memberId) {}
 
   /**
-   * A session. Immutable.
+   * An immutable share session.
    *
-   * @param epoch of its next request
+   * @param epoch the expected epoch of the next request
    */
   private record Session(int epoch, List<ShareKey> partitions, Runnable whenLost) {}
 
   /**
-   * What a request is about.
+   * The result of a session lookup.
    *
-   * @param error {@code NONE}, or what is wrong with the session
-   * @param partitions all that the member reads
+   * @param error {@code NONE}, or the session error
+   * @param partitions all partitions in the session
    */
   public record Scope(ErrorCode error, List<ShareKey> partitions) {
     private static Scope failed(ErrorCode error) {
@@ -54,15 +54,15 @@ public final class ShareSessions {
     }
   }
 
-  /**
-   * @param maxSessions how many members there may be
-   */
+  /** Creates a cache that uses at most a sixteenth of the heap. */
   public ShareSessions(int maxSessions) {
     this(maxSessions, Runtime.getRuntime().maxMemory() / 16);
   }
 
   /**
-   * @param maxBytes the heap that all sessions may take together
+   * Creates a cache.
+   *
+   * @param maxBytes the heap limit for all sessions together
    */
   ShareSessions(int maxSessions, long maxBytes) {
     this.maxBytes = maxBytes;
@@ -70,9 +70,9 @@ public final class ShareSessions {
   }
 
   /**
-   * Begin a session; one that the member has had is over.
+   * Opens a session, replacing the member's previous one.
    *
-   * @param whenLost what its connection runs when it closes, see {@link #end(String, String,
+   * @param whenLost the hook that runs when the connection closes; see {@link #end(String, String,
    *     Runnable)}
    */
   public Scope begin(
@@ -87,11 +87,7 @@ public final class ShareSessions {
     return new Scope(ErrorCode.NONE, all);
   }
 
-  /**
-   * Go on with a session.
-   *
-   * @param epoch of the request
-   */
+  /** Validates the request epoch and applies incremental partition changes to a session. */
   public Scope go(
       String groupId,
       String memberId,
@@ -118,7 +114,10 @@ public final class ShareSessions {
     return scope[0];
   }
 
-  /** Whether a member's session may have so many partitions, beside all other sessions. */
+  /**
+   * Returns whether a session with this many partitions fits within the limits, given all other
+   * sessions.
+   */
   private boolean fits(Name name, int partitions) {
     long bytes = bytes(name, partitions);
     for (Map.Entry<Name, Session> other : sessions.entrySet()) {
@@ -147,7 +146,7 @@ public final class ShareSessions {
         : new ArrayList<>(after);
   }
 
-  /** End a session, and say what the member has read in it; an error if there is none. */
+  /** Closes a session and returns its partitions, or an error if it does not exist. */
   public Scope end(String groupId, String memberId) {
     Session ended = sessions.remove(new Name(groupId, memberId));
     return ended == null
@@ -156,10 +155,10 @@ public final class ShareSessions {
   }
 
   /**
-   * End a session whose connection is gone, unless the member has begun another one.
+   * Closes a session whose connection was lost, unless the member has opened a new one.
    *
-   * @param whenLost the same as when it began
-   * @return what the member has read in it
+   * @param whenLost the hook that the session was opened with
+   * @return the partitions of the closed session
    */
   public List<ShareKey> end(String groupId, String memberId, Runnable whenLost) {
     Session[] ended = new Session[1];
@@ -175,18 +174,18 @@ public final class ShareSessions {
     return ended[0] == null ? List.of() : ended[0].partitions;
   }
 
-  /** What the connection of a member's session runs when it closes; null when it has none. */
+  /** Returns the disconnect hook of a member's session; null if it has no session. */
   public @Nullable Runnable whenLost(String groupId, String memberId) {
     Session session = sessions.get(new Name(groupId, memberId));
     return session == null ? null : session.whenLost;
   }
 
-  /** Whether some member of a group has one. */
+  /** Returns whether any member of the group has a session. */
   public boolean has(String groupId) {
     return sessions.keySet().stream().anyMatch(name -> name.groupId.equals(groupId));
   }
 
-  /** How many there are. */
+  /** Returns the number of sessions. */
   public int count() {
     return sessions.size();
   }

@@ -3,18 +3,20 @@ package io.castellan.server.kafka.sharehost;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A member that waits for records, and is woken once. Any thread. */
+/** A delayed share fetch that waits for records and is woken at most once. Thread-safe. */
 public final class ShareWake {
   private final AtomicReference<@Nullable Runnable> whenWoken;
 
   /**
-   * @param whenWoken run once, on whichever thread wakes; it must only hand over to another
+   * Creates a waiter.
+   *
+   * @param whenWoken runs once on the waking thread and must only hand off to another thread
    */
   public ShareWake(Runnable whenWoken) {
     this.whenWoken = new AtomicReference<>(whenWoken);
   }
 
-  /** Wake, unless that happened before. */
+  /** Runs the callback, unless the waiter was already woken or cancelled. */
   public void wake() {
     Runnable woken = whenWoken.getAndSet(null);
     if (woken != null) {
@@ -22,12 +24,12 @@ public final class ShareWake {
     }
   }
 
-  /** Nobody waits any more. */
+  /** Cancels the wait. */
   public void cancel() {
     whenWoken.set(null);
   }
 
-  /** Whether nobody waits any more. */
+  /** Returns whether the waiter was woken or cancelled. */
   public boolean isDone() {
     return whenWoken.get() == null;
   }

@@ -14,7 +14,7 @@ import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the coordinators of states where groups begin, and when they are gone. Any thread. */
+/** Initializes and deletes share partition state on behalf of share groups. Thread-safe. */
 public final class StateBeginnings implements GroupStates {
   private static final Logger log = LoggerFactory.getLogger(StateBeginnings.class);
 
@@ -23,21 +23,22 @@ public final class StateBeginnings implements GroupStates {
   private final BiConsumer<String, Set<TopicIdPartition>> whenBegun;
   private final BiConsumer<String, Set<TopicIdPartition>> whenEnded;
 
-  /** Knows how far groups are. */
+  /** Looks up the current epoch of a share group. */
   public interface Epochs {
     /**
-     * Ask for a group's present epoch.
+     * Looks up a group's current epoch.
      *
-     * @param answer told it by any thread; never, if this broker does not coordinate the group
+     * @param answer called on any thread; never called if this broker does not coordinate the group
      */
     void ask(String groupId, IntConsumer answer);
   }
 
   /**
-   * @param store the coordinators
-   * @param epochs of the groups that this broker coordinates
-   * @param whenBegun told which partitions a group has begun with, by any thread
-   * @param whenEnded told of which partitions nothing is known any more, by any thread
+   * Creates an initializer.
+   *
+   * @param epochs looks up the epochs of the groups that this broker coordinates
+   * @param whenBegun receives the initialized partitions of a group, on any thread
+   * @param whenEnded receives the partitions whose state was deleted, on any thread
    */
   public StateBeginnings(
       StateStore store,
@@ -61,12 +62,11 @@ public final class StateBeginnings implements GroupStates {
   }
 
   /**
-   * Has one group begin with one partition.
+   * Initializes one share partition.
    *
-   * <p>There may be a state of a later epoch. If the group has come to that epoch by now, it is its
-   * own: this request was late, and the group has begun by another one, or where an admin said. If
-   * it has not, another group of the same name has left it behind, and it ends now. If another
-   * broker coordinates the group, all that is its business.
+   * <p>State with a higher epoch may exist. If the group has reached that epoch, the state is its
+   * own and this request was merely late. Otherwise it was left by an earlier group with the same
+   * id, and is deleted first. If another broker now coordinates the group, nothing is done.
    */
   void begin(ShareKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> answer) {
     store.initialize(
@@ -124,7 +124,10 @@ public final class StateBeginnings implements GroupStates {
     void ask(ShareKey key, TopicIdPartition partition, Consumer<ErrorCode> answer);
   }
 
-  /** Asks for each partition, and tells of those for which it went well when all are answered. */
+  /**
+   * Runs the operation for each partition and, once all have completed, reports those that
+   * succeeded.
+   */
   private static void tell(
       String groupId,
       Set<TopicIdPartition> partitions,
@@ -144,7 +147,10 @@ public final class StateBeginnings implements GroupStates {
             if (error == ErrorCode.NONE) {
               done.add(partition);
             } else {
-              log.debug("share state not changed key={} error={}", key, error);
+              log.debug(
+                  "Failed to initialize or delete share partition state key={} error={}",
+                  key,
+                  error);
             }
             if (left.decrementAndGet() == 0) {
               whenDone.accept(groupId, done);

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds who coordinates the state of a partition as a group reads it, and asks there: this broker's
- * own shards, or another broker. The topic is created when it is missing.
+ * Routes share state requests to the share coordinator of each share partition, on this broker or
+ * another. Creates the share state topic if it is missing.
  */
 public final class StateCoordinators implements StateStore {
   private final KeyedShards<ShareStateShard> shards;
@@ -30,11 +30,12 @@ public final class StateCoordinators implements StateStore {
   private final Runnable topicCreation;
 
   /**
-   * @param shards of this broker
-   * @param cluster says who coordinates
-   * @param brokerId this broker's
-   * @param peers the ways to other brokers
-   * @param topicCreation has {@code __share_group_state} created; does not wait
+   * Creates a persister.
+   *
+   * @param shards the share coordinator shards on this broker
+   * @param cluster supplies the current partition leaders
+   * @param peers the clients for other brokers
+   * @param topicCreation requests the creation of {@code __share_group_state} without blocking
    */
   public StateCoordinators(
       KeyedShards<ShareStateShard> shards,
@@ -49,7 +50,7 @@ public final class StateCoordinators implements StateStore {
     this.topicCreation = topicCreation;
   }
 
-  /** Asks the coordinator of a key. */
+  /** Runs the local or the remote operation, depending on which broker coordinates the key. */
   private void ask(
       ShareKey key,
       ShardQuestion here,

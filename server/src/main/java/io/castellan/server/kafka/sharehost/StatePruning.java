@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the logs of share groups' state short: once one has grown, everything in it is written
- * anew, and what lies before that is deleted. Owned by its lane.
+ * Prunes the {@code __share_group_state} logs: once a log has grown, it snapshots all share
+ * partitions and deletes the records before the snapshots. Owned by its lane.
  */
 public final class StatePruning {
   private static final Logger log = LoggerFactory.getLogger(StatePruning.class);
 
-  /** So many records are read in a moment; fewer are not worth the writing. */
+  /** The minimum log size to prune. Smaller logs load too quickly to be worth the snapshots. */
   private static final int MIN_RECORDS = 10_000;
 
   private static final int TIMEOUT_MS = 30_000;
@@ -30,11 +30,13 @@ public final class StatePruning {
   private final Lane lane;
   private final int intervalMs;
 
-  /** How many records were left when it was last done, by partition. */
+  /** The number of records that remained after the last pruning, by partition. */
   private final Map<Integer, Long> left = new HashMap<>();
 
   /**
-   * @param lane from which it is begun
+   * Creates a pruner.
+   *
+   * @param lane the lane that schedules the pruning
    * @param intervalMs {@code share.coordinator.state.topic.prune.interval.ms}
    */
   public StatePruning(
@@ -45,7 +47,7 @@ public final class StatePruning {
     this.intervalMs = intervalMs;
   }
 
-  /** Do it from now on. From any thread. */
+  /** Starts periodic pruning. Thread-safe. */
   public void start() {
     lane.execute(() -> lane.schedule(intervalMs, this::run));
   }
@@ -62,7 +64,9 @@ public final class StatePruning {
     lane.schedule(intervalMs, this::run);
   }
 
-  /** What is in the log by now is in the snapshots too, which come behind it. */
+  /**
+   * Writes snapshots, which supersede all records now in the log, and then deletes those records.
+   */
   private void prune(PartitionProxy partition, int number, long until) {
     runtime.submit(
         number,
@@ -84,7 +88,7 @@ public final class StatePruning {
         TIMEOUT_MS,
         (error, logStartOffset) -> {
           log.info(
-              "share state pruned partition={} logStartOffset={} error={}",
+              "Finished pruning the share group state log partition={} logStartOffset={} error={}",
               number,
               logStartOffset,
               error);

@@ -11,24 +11,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators of share groups' state, wherever they are. From any thread; answers come on any
- * thread, once. See {@link ShareStateShard} for what is answered; besides, any question may fail
- * for the moment: {@code NOT_COORDINATOR}, {@code COORDINATOR_NOT_AVAILABLE}, {@code
+ * Access to the share coordinators, local or remote. Thread-safe; each callback runs once, on any
+ * thread. See {@link ShareStateShard} for the results. Any call may also fail with the retriable
+ * errors {@code NOT_COORDINATOR}, {@code COORDINATOR_NOT_AVAILABLE} or {@code
  * COORDINATOR_LOAD_IN_PROGRESS}.
  */
 public interface StateStore {
-  /** See {@link ShareStateShard#read}. */
+  /** Reads a share partition's state; see {@link ShareStateShard#read}. */
   void read(ShareKey key, int leaderEpoch, BiConsumer<ErrorCode, @Nullable StoredState> answer);
 
-  /** See {@link ShareStateShard#write}. */
+  /** Writes state changes; see {@link ShareStateShard#write}. */
   void write(StateWrite write, Consumer<ErrorCode> answer);
 
-  /** See {@link ShareStateShard#initialize}. */
+  /** Initializes a share partition; see {@link ShareStateShard#initialize}. */
   void initialize(ShareKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> answer);
 
-  /** See {@link ShareStateShard#delete}. */
+  /** Deletes a share partition's state; see {@link ShareStateShard#delete}. */
   void delete(ShareKey key, Consumer<ErrorCode> answer);
 
-  /** See {@link ShareStateShard#summary}. */
+  /** Reads a state summary; see {@link ShareStateShard#summary}. */
   void summary(ShareKey key, BiConsumer<ErrorCode, StateSummary> answer);
 }

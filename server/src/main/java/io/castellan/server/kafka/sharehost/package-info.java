@@ -1,11 +1,11 @@
 /**
- * The leaders of share groups' partitions, put on lanes: they read the log, hand records out, and
- * speak with the coordinators of the groups' state, here or on other brokers.
+ * Hosts share partitions on the partition leader: runs them on lanes, reads the log for share
+ * fetches, and calls the local or remote share coordinators.
  *
  * <p>{@link io.castellan.server.kafka.sharehost.ShareLeaders} has a {@link
- * io.castellan.server.kafka.sharehost.ShareSeat} for each partition that a group reads here. What
- * to do with records is decided in the core, package {@code share}. A lane does one thing at a
- * time, reading included; so no two members ever read the same records, for which stock has a lock.
+ * io.castellan.server.kafka.sharehost.ShareSeat} for each share partition on this broker. The
+ * delivery logic is in {@code SharePartition}. A lane runs one task at a time, including log reads,
+ * so two members never fetch the same records; Apache Kafka uses a lock for that.
  */
 @NullMarked
 package io.castellan.server.kafka.sharehost;

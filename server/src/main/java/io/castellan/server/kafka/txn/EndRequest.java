@@ -3,20 +3,20 @@ package io.castellan.server.kafka.txn;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * A producer that ends its transaction.
+ * An EndTxn request, independent of its version.
  *
- * @param committed whether it commits; else it aborts
- * @param raising whether it gets its next epoch with the end (KIP-890)
- * @param spareId an id that nobody has, in case one is needed; -1 for none
+ * @param committed true to commit, false to abort
+ * @param raising whether ending the transaction bumps the producer epoch (KIP-890)
+ * @param spareId an unused producer id, needed if the epoch is exhausted; -1 for none
  */
 public record EndRequest(TxnProducer producer, boolean committed, boolean raising, long spareId) {
 
-  /** Without a spare id: they are rarely needed. */
+  /** Creates a request without a spare producer id, which is rarely needed. */
   public EndRequest(TxnProducer producer, boolean committed, boolean raising) {
     this(producer, committed, raising, RecordBatch.NO_PRODUCER_ID);
   }
 
-  /** The same, with an id that nobody has. */
+  /** Returns a copy with a spare producer id. */
   public EndRequest withSpare(long id) {
     return new EndRequest(producer, committed, raising, id);
   }

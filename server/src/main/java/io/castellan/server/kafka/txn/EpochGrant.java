@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * What a producer is told that has asked for an epoch, or is given one at the end of a transaction.
+ * The producer id and epoch returned by InitProducerId or EndTxn.
  *
- * @param producerId that it has from now on; -1 with an error
- * @param epoch with the producer id; -1 with an error
- * @param wantsId nothing was decided: ask again with a spare producer id
+ * @param producerId -1 on error
+ * @param epoch -1 on error
+ * @param wantsId true if nothing was changed and the caller must retry with a spare producer id
  */
 public record EpochGrant(ErrorCode error, long producerId, short epoch, boolean wantsId) {
   static final EpochGrant WANTS_ID =
@@ -19,7 +19,7 @@ public record EpochGrant(ErrorCode error, long producerId, short epoch, boolean 
     return new EpochGrant(ErrorCode.NONE, transaction.holderId(), transaction.holderEpoch(), false);
   }
 
-  /** It gets none. */
+  /** Returns an error result. */
   public static EpochGrant refused(ErrorCode error) {
     return new EpochGrant(error, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, false);
   }

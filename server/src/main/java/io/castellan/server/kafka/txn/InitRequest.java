@@ -3,22 +3,23 @@ package io.castellan.server.kafka.txn;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * A producer that wants an epoch of its own for a transactional id.
+ * An InitProducerId request for a transactional id.
  *
- * @param timeoutMs how long its transactions may stay open
- * @param producerId that it has and wants to go on with (KIP-360); -1 when it begins anew
- * @param epoch with the producer id; -1 when it begins anew
- * @param spareId an id that nobody has, in case one is needed; -1 for none
+ * @param timeoutMs the transaction timeout
+ * @param producerId the producer's current id if it is bumping its epoch (KIP-360); -1 for a new
+ *     producer
+ * @param epoch the producer's current epoch; -1 for a new producer
+ * @param spareId an unused producer id, in case one is needed; -1 for none
  */
 public record InitRequest(
     String transactionalId, int timeoutMs, long producerId, short epoch, long spareId) {
 
-  /** The same, with an id that nobody has. */
+  /** Returns a copy with a spare producer id. */
   public InitRequest withSpare(long id) {
     return new InitRequest(transactionalId, timeoutMs, producerId, epoch, id);
   }
 
-  /** Whether it goes on with an id that it has. */
+  /** Returns whether an existing producer is requesting an epoch bump. */
   boolean goesOn() {
     return producerId != RecordBatch.NO_PRODUCER_ID;
   }

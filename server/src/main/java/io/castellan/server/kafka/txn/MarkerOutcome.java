@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.txn;
 
-/** What became of a marker in one partition. */
+/** The result of writing a transaction marker to one partition. */
 public enum MarkerOutcome {
-  /**
-   * It is there, on all replicas in sync; or it will never be missed, for the partition is gone.
-   */
+  /** The marker is committed, or is not needed, for example because the partition was deleted. */
   DONE,
-  /** Not yet: the leader is unknown, away, or lacks replicas. */
+  /**
+   * The write must be retried: the leader is unknown, unreachable or has too few in-sync replicas.
+   */
   LATER,
-  /** The partition has heard of a later coordinator. */
+  /** The partition has seen a higher coordinator epoch. */
   REPLACED
 }

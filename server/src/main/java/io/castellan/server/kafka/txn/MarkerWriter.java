@@ -1,11 +1,10 @@
 package io.castellan.server.kafka.txn;
 
 /**
- * Brings markers to the leaders of partitions. What becomes of them is told to {@link
- * TxnShard#onMarkers}, once for every partition, in any number of calls; it may be lost only with
- * the shard.
+ * Sends transaction markers to partition leaders. Each partition's outcome is reported once to
+ * {@link TxnShard#onMarkers}, in any number of calls, unless the shard is unloaded first.
  */
 public interface MarkerWriter {
-  /** Write markers; once, whatever comes of it. */
+  /** Sends the markers once, without retries. */
   void write(TxnMarkers markers);
 }

@@ -1,25 +1,25 @@
 package io.castellan.server.kafka.txn;
 
 /**
- * A range of producer ids that belongs to one broker.
+ * A range of producer ids allocated to one broker.
  *
  * @param first the first id, inclusive
  * @param last the last id, inclusive
  */
 public record ProducerIdBlock(long first, long last) {
 
-  /** How many ids a block has; the same in every release. */
+  /** The number of ids in a block, which is the same in every release. */
   public static final int SIZE = 1000;
 
-  /** Checks the order of the bounds. */
+  /** Validates the bounds. */
   public ProducerIdBlock {
     if (first < 0 || last < first) {
       throw new IllegalArgumentException(
-          "producer id block: " + first + " to " + last + " (expected: 0 <= first <= last)");
+          "Invalid producer id block " + first + " to " + last + " (expected: 0 <= first <= last)");
     }
   }
 
-  /** How many ids it has. */
+  /** Returns the number of ids in the block. */
   public long size() {
     return last - first + 1;
   }

@@ -3,14 +3,14 @@ package io.castellan.server.kafka.txn;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Where blocks of producer ids come from. */
+/** Allocates blocks of producer ids. */
 public interface ProducerIdBlocks {
 
   /**
-   * Reserve a block that nobody had before and nobody will have again.
+   * Reserves a block that is unique in the cluster.
    *
-   * @param callback receives the block, durably reserved, or null when none could be had now; any
-   *     thread
+   * @param callback receives the durably reserved block, or null if none is available now; runs on
+   *     any thread
    */
   void reserve(Consumer<@Nullable ProducerIdBlock> callback);
 }

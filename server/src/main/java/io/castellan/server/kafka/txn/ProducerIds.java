@@ -5,12 +5,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands out producer ids, each once (KIP-98). Owned by whoever runs the tasks that it gives out,
- * which runs one task at a time; {@link #next} may be called from any thread.
+ * Allocates unique producer ids (KIP-98). Its state is confined to a serial executor; {@link #next}
+ * may be called from any thread.
  *
- * <p>Ids come from a block that is this broker's alone. The next block is reserved when a tenth of
- * the current one is left, so that in general nobody waits for it; ids that are unused when the
- * broker stops are lost, which does no harm.
+ * <p>Ids come from a block reserved for this broker. The next block is prefetched when a tenth of
+ * the current one is left, so requests rarely wait. Ids still unused at shutdown are lost, which is
+ * harmless.
  */
 public final class ProducerIds {
   private static final int TENTH = 10;
@@ -24,8 +24,9 @@ public final class ProducerIds {
   private boolean reserving;
 
   /**
-   * @param owner runs everything that touches this object, one task at a time
-   * @param blocks where blocks come from
+   * Creates a manager.
+   *
+   * @param owner runs all access to this object, one task at a time
    */
   public ProducerIds(Consumer<Runnable> owner, ProducerIdBlocks blocks) {
     this.owner = owner;
@@ -33,10 +34,10 @@ public final class ProducerIds {
   }
 
   /**
-   * Hand out an id.
+   * Allocates a producer id.
    *
-   * @param callback receives it on the owner, or null when no block could be reserved; a client
-   *     tries again
+   * @param callback receives the id on the executor, or null if no block could be reserved, in
+   *     which case the client retries
    */
   public void next(Consumer<@Nullable Long> callback) {
     owner.accept(
@@ -80,7 +81,7 @@ public final class ProducerIds {
       serve();
       return;
     }
-    // Those who wait are told now, and a later request tries again.
+    // Fail the waiting requests now; the next request tries to reserve a block again.
     while (!waiting.isEmpty()) {
       waiting.removeFirst().accept(null);
     }

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Gives producers their epoch: whoever asks fences everybody who asked before, and what they left
- * open is aborted first (KIP-98). A producer that goes on after an error keeps its place unless
- * another has taken it (KIP-360). Owned by its shard.
+ * Handles InitProducerId for transactional ids. A new producer fences all earlier ones, after their
+ * open transaction is aborted (KIP-98). An existing producer may bump its own epoch after an error,
+ * unless it has been fenced (KIP-360). Owned by its shard.
  */
 final class ProducerInits {
   private final Map<String, TxnEntry> entries;
@@ -30,9 +30,9 @@ final class ProducerInits {
   }
 
   /**
-   * Give an epoch.
+   * Assigns a producer id and epoch.
    *
-   * @param untilMs how long the request may wait for the end of a transaction
+   * @param untilMs the deadline for waiting on a transaction that is completing
    */
   void init(
       InitRequest request, Consumer<EpochGrant> answer, long untilMs, long nowMs, Effects out) {
@@ -48,11 +48,11 @@ final class ProducerInits {
       out.answer(answer, EpochGrant.refused(ErrorCode.PRODUCER_FENCED));
     } else if (current.state() == TxnState.ONGOING) {
       if (request.goesOn() && request.epoch() != current.epoch()) {
-        // Stock aborts the other producer's transaction before it says so.
+        // Apache Kafka aborts the other producer's transaction before returning this error.
         out.answer(answer, EpochGrant.refused(ErrorCode.PRODUCER_FENCED));
         return;
       }
-      // The epoch that fences it is nobody's: the one after it is the client's, once all is over.
+      // The fencing epoch is given to no producer. The client gets the next one after the abort.
       endings.fence(
           entry,
           (error, laterMs, next) -> {
@@ -106,7 +106,10 @@ final class ProducerInits {
         });
   }
 
-  /** Whether the producer that goes on is the present one, or was until its own last request. */
+  /**
+   * Returns whether the request has the current producer id, or is a retry with the previous,
+   * exhausted one.
+   */
   private static boolean isKnown(InitRequest request, TxnEntry entry, Transaction current) {
     return request.producerId() == current.producerId()
         || (request.producerId() == entry.lastProducerId
@@ -122,7 +125,7 @@ final class ProducerInits {
       Effects out) {
     boolean isCurrent = !request.goesOn() || request.epoch() == current.epoch();
     if (!isCurrent) {
-      // A repeated request: the answer to the first one was lost.
+      // This may be a retry of a request whose response was lost.
       out.answer(
           answer,
           request.epoch() == entry.lastEpoch

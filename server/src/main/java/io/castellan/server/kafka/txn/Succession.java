@@ -3,21 +3,20 @@ package io.castellan.server.kafka.txn;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * How the epochs of a transactional id follow one another in the second version of transactions
- * (KIP-890): every end gives the producer its next epoch, and when there is none left, a new
- * producer id.
+ * The transaction V2 (KIP-890) state of a transactional id. Every commit or abort bumps the
+ * producer epoch, and an exhausted epoch rotates the producer id.
  *
- * @param raising whether the id's last change was made in that version
- * @param previousId the producer id that the last end has replaced; -1 for none
- * @param nextId the producer id that is the producer's once its transaction has ended; -1 for the
- *     present one
+ * @param raising whether the last change used transaction V2
+ * @param previousId the producer id that the last rotation replaced; -1 for none
+ * @param nextId the producer id that takes over when the transaction completes; -1 if it stays the
+ *     same
  */
 record Succession(boolean raising, long previousId, long nextId) {
-  /** As in the first version: an end changes no epoch. */
+  /** Transaction V1, in which ending a transaction keeps the epoch. */
   static final Succession NONE =
       new Succession(false, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
 
-  /** In the second version, with producer ids that stay. */
+  /** Transaction V2 without a producer id rotation. */
   static final Succession RAISING =
       new Succession(true, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
 
@@ -25,7 +24,7 @@ record Succession(boolean raising, long previousId, long nextId) {
     return raising ? RAISING : NONE;
   }
 
-  /** The end gives another producer id. */
+  /** Returns the transaction V2 state that rotates to a new producer id. */
   static Succession by(long nextId) {
     return new Succession(true, RecordBatch.NO_PRODUCER_ID, nextId);
   }

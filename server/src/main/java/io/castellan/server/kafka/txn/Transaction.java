@@ -8,18 +8,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * How a transactional id stands, as the log has it. Immutable: every change is a new record of the
- * log.
+ * The persistent state of a transactional id. Immutable; every change is a new log record.
  *
  * @param id the transactional id
- * @param producerId of the producer that uses it; while a transaction ends, of the one that wrote
- *     it
- * @param epoch of that producer: who has an older one is fenced
- * @param timeoutMs how long a transaction may stay open
- * @param partitions what the open transaction writes to, in order; empty without one
- * @param startMs when the last transaction began; -1 before the first
- * @param updatedMs when this was decided
- * @param succession what becomes of the epoch
+ * @param producerId the current producer id; while a transaction completes, the id that wrote it
+ * @param epoch the producer epoch; lower epochs are fenced
+ * @param timeoutMs the transaction timeout
+ * @param partitions the partitions of the open transaction, sorted; empty if there is none
+ * @param startMs the start time of the last transaction; -1 before the first
+ * @param updatedMs the time of this state change
+ * @param succession the transaction V2 state
  */
 public record Transaction(
     String id,
@@ -31,35 +29,35 @@ public record Transaction(
     long startMs,
     long updatedMs,
     Succession succession) {
-  /** Before the first transaction of a producer. */
+  /** The start time before a producer's first transaction. */
   static final long NEVER = -1;
 
   /**
-   * The last epoch that a producer may have. One more is kept for fencing, which must always be
+   * The highest epoch given to a producer. One more is reserved, so that fencing is always
    * possible.
    */
   static final short LAST_EPOCH = Short.MAX_VALUE - 1;
 
-  /** Takes the set as it is: nobody may change it any more. */
+  /** Wraps the set without copying it, so the caller must not modify it afterwards. */
   public Transaction {
     partitions = Collections.unmodifiableSet(partitions);
   }
 
-  /** A producer that has not begun a transaction. */
+  /** Returns the state of a producer that has not started a transaction. */
   static Transaction none(String id, long producerId, short epoch, int timeoutMs, long nowMs) {
     return new Transaction(
         id, producerId, epoch, timeoutMs, TxnState.EMPTY, Set.of(), NEVER, nowMs, Succession.NONE);
   }
 
-  /** Whether the producer id has no epoch left to give. */
+  /** Returns whether the epoch cannot be bumped for the same producer id. */
   static boolean isExhausted(short epoch) {
     return epoch >= LAST_EPOCH;
   }
 
   /**
-   * The transaction writes to more partitions, and begins with them if none is open.
+   * Adds partitions, starting a transaction if none is open.
    *
-   * @param raising whether its end is to give the next epoch
+   * @param raising whether the transaction uses V2 and bumps the epoch when it ends
    */
   Transaction with(Collection<TopicPartition> added, boolean raising, long nowMs) {
     TreeSet<TopicPartition> all = new TreeSet<>(partitions);
@@ -68,17 +66,17 @@ public record Transaction(
     return to(TxnState.ONGOING, producerId, epoch, all, start, nowMs, Succession.of(raising));
   }
 
-  /** Its producer has decided on its end, and keeps its epoch. */
+  /** Prepares a commit or abort that keeps the producer epoch (transaction V1). */
   Transaction ending(boolean committed, long nowMs) {
     return ending(committed, epoch, Succession.NONE, nowMs);
   }
 
   /**
-   * Its producer has decided on its end, and goes on with the next epoch. The markers carry it
-   * already: whatever the producer has sent for this transaction comes too late behind them. There
-   * need not be a transaction.
+   * Prepares a commit or abort that bumps the producer epoch (transaction V2). The markers carry
+   * the new epoch, which fences any delayed requests of this transaction. No transaction needs to
+   * be open.
    *
-   * @param spareId the next producer id, for one whose epochs are used up
+   * @param spareId the next producer id, used if the epoch is exhausted
    */
   Transaction raising(boolean committed, long spareId, long nowMs) {
     Succession next = isExhausted(epoch) ? Succession.by(spareId) : Succession.RAISING;
@@ -86,12 +84,12 @@ public record Transaction(
   }
 
   /**
-   * It is aborted over its producer's head: the markers carry a later epoch, so that no partition
-   * takes anything more from the old one.
+   * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
+   * reject further writes from the producer.
    *
-   * <p>In the second version the producer's own end would give it the very next epoch, and it may
-   * ask for that end again at any time. So this takes the one after it, which nobody is ever given;
-   * or the last of all, which an end by the producer has only together with a new producer id.
+   * <p>In transaction V2, the producer's own EndTxn would bump the epoch by one, and it may retry
+   * that at any time. Fencing therefore bumps by two, to an epoch that no producer is given. At the
+   * limit it uses the maximum epoch, which an EndTxn reaches only together with a new producer id.
    */
   Transaction fenced(long nowMs) {
     int later = epoch + (succession.raising() ? 2 : 1);
@@ -113,7 +111,7 @@ public record Transaction(
         next);
   }
 
-  /** Every partition knows of the end. */
+  /** Returns the completed state, once all markers are written. */
   Transaction ended(long nowMs) {
     return to(
         state == TxnState.PREPARE_COMMIT ? TxnState.COMPLETE_COMMIT : TxnState.COMPLETE_ABORT,
@@ -147,20 +145,23 @@ public record Transaction(
         next);
   }
 
-  /** The producer id of whoever may speak for the transactional id: from a decision on the next. */
+  /**
+   * Returns the producer id that clients must use. After a rotating EndTxn, that is already the
+   * next id.
+   */
   long holderId() {
     return succession.hasNextId() ? succession.nextId() : producerId;
   }
 
-  /** See {@link #holderId}. */
+  /** Returns the epoch that belongs to {@link #holderId}. */
   short holderEpoch() {
     return succession.hasNextId() ? 0 : epoch;
   }
 
   /**
-   * Whether a producer has made the decision that stands, and got its present epoch by it: it asks
-   * again because the answer was lost. One that was fenced has not, see {@link #fenced}; nor has
-   * one whose successor ends transactions in the first version, with the very next epoch.
+   * Returns whether the producer's own EndTxn caused the current state and epoch, so that its
+   * request is a retry after a lost response. False for a fenced producer (see {@link #fenced}),
+   * and if a successor with the next epoch ended a V1 transaction.
    */
   boolean wasEndedBy(TxnProducer producer) {
     if (!succession.raising() || !(state.isEnding() || state.hasEnded())) {

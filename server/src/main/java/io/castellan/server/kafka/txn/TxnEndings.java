@@ -8,13 +8,12 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Ends transactions, in two steps (KIP-98): the decision goes into the log, and from then on
- * nothing can change it; then every partition gets a marker, however often that must be tried, and
- * a second record says that all have it. The client is answered after the first. Owned by its
- * shard.
+ * Commits and aborts transactions in two phases (KIP-98). First the irrevocable prepare record is
+ * written, and the client gets its response. Then markers are sent to all partitions, with
+ * unlimited retries, and the complete record is written. Owned by its shard.
  */
 final class TxnEndings {
-  /** Leaders move within moments, brokers are back within minutes. */
+  /** The backoff starts short for leader changes and grows for broker restarts. */
   private static final int FIRST_RETRY_MS = 50;
 
   private static final int LAST_RETRY_MS = 5_000;
@@ -22,19 +21,19 @@ final class TxnEndings {
   private final MarkerWriter markers;
   private int coordinatorEpoch;
 
-  /** Not later than the first retry that is due. */
+  /** A time no later than the earliest pending retry. */
   private long wakeAtMs = Long.MAX_VALUE;
 
   TxnEndings(MarkerWriter markers) {
     this.markers = markers;
   }
 
-  /** This broker coordinates, in an epoch that fences those before it. */
+  /** Sets the coordinator epoch, which fences earlier coordinators. */
   void begin(int epoch) {
     coordinatorEpoch = epoch;
   }
 
-  /** A producer that holds the id ends its transaction, or repeats that it does. */
+  /** Handles an EndTxn request, or its retry, from the current producer. */
   void end(
       TxnEntry entry,
       Transaction current,
@@ -48,13 +47,13 @@ final class TxnEndings {
           out.answer(answer, EpochGrant.refused(ErrorCode.CONCURRENT_TRANSACTIONS));
       case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> {
         if (request.raising() && !request.committed()) {
-          // KIP-890: nothing of the transaction has come here, but something may be on its way to a
-          // partition. The next epoch keeps it out.
+          // KIP-890: no partition was added, but a produce request may be in flight. The epoch bump
+          // fences it.
           decide(entry, current, request, answer, nowMs, out);
         } else if (current.state().hasEnded()
             && !request.raising()
             && current.state().isCommit() == request.committed()) {
-          out.answer(answer, EpochGrant.of(current)); // the answer to the first request was lost
+          out.answer(answer, EpochGrant.of(current)); // a retry after a lost response
         } else {
           out.answer(answer, EpochGrant.refused(ErrorCode.INVALID_TXN_STATE));
         }
@@ -95,11 +94,12 @@ final class TxnEndings {
         out);
   }
 
-  /** Abort an open transaction over its producer's head. */
+  /** Aborts an open transaction and fences its producer. */
   void fence(TxnEntry entry, TxnEntry.Written decided, long nowMs, Effects out) {
     Transaction current = entry.current;
     if (current == null || current.state() != TxnState.ONGOING) {
-      throw new IllegalStateException("transaction of " + entry.id + ": none to be fenced");
+      throw new IllegalStateException(
+          "Cannot fence transactional id " + entry.id + " because it has no ongoing transaction");
     }
     decide(
         entry,
@@ -125,7 +125,10 @@ final class TxnEndings {
         });
   }
 
-  /** Tell the partitions of a decision that is in the log; there may be none to be told. */
+  /**
+   * Sends the markers for a prepared transaction, or completes it immediately if it has no
+   * partitions.
+   */
   void resume(TxnEntry entry, Transaction ending, long nowMs, Effects out) {
     entry.unmarked.clear();
     entry.unmarked.addAll(ending.partitions());
@@ -151,7 +154,7 @@ final class TxnEndings {
             entry.unmarked));
   }
 
-  /** Partitions have got their markers, or have not. */
+  /** Handles marker results: completes the transaction or schedules a retry. */
   void onMarkers(
       TxnEntry entry,
       TxnMarkers sent,
@@ -165,7 +168,7 @@ final class TxnEndings {
         || sent.coordinatorEpoch() != coordinatorEpoch
         || sent.producerId() != current.producerId()
         || sent.epoch() != current.epoch()) {
-      return; // of an end that is over
+      return; // a stale result
     }
     boolean failed = false;
     for (var outcome : outcomes.entrySet()) {
@@ -206,7 +209,7 @@ final class TxnEndings {
     return wakeAtMs;
   }
 
-  /** Try again what is due. */
+  /** Retries the marker writes and complete records that are due. */
   void onTime(Iterable<TxnEntry> entries, long nowMs, Effects out) {
     if (nowMs < wakeAtMs) {
       return;

@@ -11,46 +11,48 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A transactional id, as its coordinator has it in memory. Owned by its shard. */
+/** The transaction coordinator's in-memory state of one transactional id. Owned by its shard. */
 final class TxnEntry {
   final String id;
 
-  /** As the log has it; null while the first record is on its way. */
+  /** The committed metadata; null while the first record is being written. */
   @Nullable Transaction current;
 
   /**
-   * A decision is on its way into the log. Until it is there nothing else is decided: clients are
-   * told {@code CONCURRENT_TRANSACTIONS} and come again.
+   * Whether a state transition is being written. Until it completes, other requests wait briefly or
+   * get {@code CONCURRENT_TRANSACTIONS}.
    */
   boolean writing;
 
   /**
-   * What a producer had before its last {@link InitRequest}, if it went on with it, or before the
-   * end that gave it its present epoch: by this a repeated request is known. Not in the log, as in
-   * stock: a repetition that meets another coordinator is fenced.
+   * The producer id before the last epoch bump by {@link InitRequest} or EndTxn, used to recognize
+   * retries. As in Apache Kafka it is not persisted, so a retry that reaches a new coordinator is
+   * fenced.
    */
   long lastProducerId = RecordBatch.NO_PRODUCER_ID;
 
-  /** See {@link #lastProducerId}. */
+  /** The epoch that belongs to {@link #lastProducerId}. */
   short lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
 
-  /** Partitions that are to get a marker and have not said that they have it. */
+  /** The partitions that have not yet acknowledged the transaction marker. */
   final Set<TopicPartition> unmarked = new HashSet<>();
 
-  /** How often the end could not be written everywhere. */
+  /** The number of failed attempts to complete the transaction. */
   int failures;
 
-  /** When it is tried again; {@link Long#MAX_VALUE} while it need not be. */
+  /** The time of the next attempt; {@link Long#MAX_VALUE} if none is scheduled. */
   long retryAtMs = Long.MAX_VALUE;
 
-  /** In the order of their deadlines; see {@link TxnWaiters}. */
+  /** The deferred requests, in deadline order; see {@link TxnWaiters}. */
   final ArrayDeque<TxnWaiters.Waiting> waiting = new ArrayDeque<>(0);
 
   private final TxnWaiters waiters;
   private final BooleanSupplier extended;
 
   /**
-   * @param extended see {@link TxnRecords#of}
+   * Creates an entry.
+   *
+   * @param extended whether to write version 1 records; see {@link TxnRecords#of}
    */
   TxnEntry(String id, TxnWaiters waiters, BooleanSupplier extended) {
     this.id = id;
@@ -58,16 +60,18 @@ final class TxnEntry {
     this.extended = extended;
   }
 
-  /** What follows a decision. */
+  /** The continuation of a state transition. */
   interface Written {
     /**
-     * @param error {@link ErrorCode#NONE} once the decision is in the log and in force; otherwise
-     *     it was never made, and this is what a client is told
+     * Handles the result of the write.
+     *
+     * @param error {@link ErrorCode#NONE} if the transition is committed and applied; otherwise the
+     *     error for the client
      */
     void then(ErrorCode error, long nowMs, Effects next);
   }
 
-  /** Puts a decision into the log; it is in force once it is there. */
+  /** Writes a state transition and applies it once it is committed. */
   void write(Transaction next, Effects out, Written written) {
     writing = true;
     out.append(
@@ -82,7 +86,7 @@ final class TxnEntry {
         });
   }
 
-  /** What a failed append means to a producer, who knows no partitions of ours. */
+  /** Maps an append error to the coordinator error for a producer. */
   static ErrorCode answerTo(ErrorCode append) {
     return switch (append) {
       case UNKNOWN_TOPIC_OR_PARTITION,

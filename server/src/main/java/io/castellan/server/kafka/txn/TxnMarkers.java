@@ -4,12 +4,12 @@ import io.castellan.server.kafka.TopicPartition;
 import java.util.Set;
 
 /**
- * The end of a transaction, for the partitions that it wrote to.
+ * The commit or abort markers to write to a transaction's partitions.
  *
- * @param epoch of the producer: partitions take nothing of an older one any more
- * @param raising whether the epoch is above that of all records which the markers end (KIP-890)
- * @param coordinatorEpoch by which partitions tell a coordinator that was replaced
- * @param partitions that do not have the marker yet, as far as we know
+ * @param epoch the producer epoch; partitions reject lower epochs afterwards
+ * @param raising whether the epoch is higher than that of all records in the transaction (KIP-890)
+ * @param coordinatorEpoch lets partitions fence an old coordinator
+ * @param partitions the partitions not yet known to have the marker
  */
 public record TxnMarkers(
     String transactionalId,
@@ -21,12 +21,12 @@ public record TxnMarkers(
     Set<TopicPartition> partitions) {
 
   /**
-   * The version of transactions from which on ends raise the epoch, as the log and other brokers
-   * are told it.
+   * The first transaction version that bumps the epoch on every commit or abort, as stored in the
+   * log and sent to other brokers.
    */
   public static final byte RAISING_VERSION = 2;
 
-  /** Copies the set. */
+  /** Makes an immutable copy of the set. */
   public TxnMarkers {
     partitions = Set.copyOf(partitions);
   }

@@ -5,22 +5,21 @@ import io.castellan.server.kafka.TopicPartition;
 import java.util.function.Consumer;
 
 /**
- * Asks whoever coordinates a transactional id for the partitions of its open transaction (KIP-890).
- * From any thread.
+ * Verifies or adds the partitions of an open transaction at its coordinator (KIP-890). Thread-safe.
  */
 public interface TxnMembership {
   /**
-   * Ask whether a partition belongs to the transaction.
+   * Verifies that a partition is part of the transaction.
    *
-   * @param answer told {@code NONE} when it does; see {@link TxnShard#verify}
+   * @param answer receives {@code NONE} if it is; see {@link TxnShard#verify}
    */
   void verify(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> answer);
 
   /**
-   * Have a partition added to the transaction, which begins with the first, and whose end gives the
-   * producer its next epoch.
+   * Adds a partition to a V2 transaction, starting the transaction if necessary.
    *
-   * @param answer told {@code NONE} when it belongs to it; see {@link TxnShard#addPartitions}
+   * @param answer receives {@code NONE} once the partition is added; see {@link
+   *     TxnShard#addPartitions}
    */
   void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> answer);
 }

@@ -1,4 +1,4 @@
 package io.castellan.server.kafka.txn;
 
-/** Who speaks in the name of a transactional id. */
+/** Identifies a transactional producer by transactional id, producer id and epoch. */
 public record TxnProducer(String transactionalId, long producerId, short epoch) {}

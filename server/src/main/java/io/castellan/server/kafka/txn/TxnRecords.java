@@ -14,14 +14,16 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Transactions as records of {@code __transaction_state}: an int16 version, then the fields.
- * Version 1 has room for the {@link Succession}. Stock brokers read it from 3.4.1 on (KIP-915), and
- * pass over what they do not know in it; older ones stop loading at the first such record, and miss
- * all ids behind it. So it is written only while the cluster has agreed on {@code
- * transaction.version}, when there are none. After a downgrade the log still has such records until
- * compaction has taken them, and no bound is known for that: the older ones cannot come back. What
- * is lost with version 0 is the answer to a producer that asks for its end again at another
- * coordinator: it is told that it is fenced.
+ * Serializes {@code __transaction_state} records: an int16 version followed by the message fields.
+ *
+ * <p>Version 1 adds the {@link Succession}. Apache Kafka reads it from 3.4.1 on and ignores unknown
+ * fields (KIP-915). Older brokers stop loading at the first such record and miss all later ids, so
+ * it is written only while {@code transaction.version} is finalized, which rules them out. After a
+ * downgrade such records remain until compaction removes them, which has no time bound, so older
+ * brokers cannot rejoin.
+ *
+ * <p>With version 0, a producer that retries EndTxn at a new coordinator is fenced instead of
+ * getting its result.
  */
 final class TxnRecords {
   private static final short KEY_VERSION = 0;
@@ -35,7 +37,7 @@ final class TxnRecords {
   private TxnRecords() {}
 
   /**
-   * The record of a transaction.
+   * Returns the log record for the metadata.
    *
    * @param extended whether all brokers can read version 1
    */
@@ -47,7 +49,7 @@ final class TxnRecords {
             extended ? LAST_VERSION : FIRST_VERSION,
             new TransactionLogRecord.Value(
                 transaction.producerId(),
-                // As in stock, which names the present one when the end has replaced none.
+                // Like Apache Kafka, store the current producer id if none was replaced.
                 extended && !succession.hasPreviousId()
                     ? transaction.producerId()
                     : succession.previousId(),
@@ -56,7 +58,8 @@ final class TxnRecords {
                 (short) -1,
                 transaction.timeoutMs(),
                 transaction.state().code(),
-                // As in stock: null while there never was a transaction, empty after one.
+                // Like Apache Kafka, store null before the first transaction and an empty list
+                // after one.
                 transaction.state() == TxnState.EMPTY ? null : byTopic(transaction),
                 transaction.updatedMs(),
                 transaction.startMs(),
@@ -68,9 +71,9 @@ final class TxnRecords {
   }
 
   /**
-   * The transactional id of a key.
+   * Parses the transactional id from a record key.
    *
-   * @throws RuntimeException if it cannot be read
+   * @throws RuntimeException if the key is malformed
    */
   static String readKey(ByteBuffer key) {
     ByteBuf in = Unpooled.wrappedBuffer(key);
@@ -78,9 +81,9 @@ final class TxnRecords {
   }
 
   /**
-   * What the log says of an id.
+   * Parses the metadata from a record value.
    *
-   * @throws RuntimeException if it cannot be read: that is no reason to forget a transaction
+   * @throws RuntimeException if the value is malformed, which must not be treated as a tombstone
    */
   static Transaction readValue(String id, ByteBuffer value) {
     ByteBuf in = Unpooled.wrappedBuffer(value);
@@ -89,7 +92,7 @@ final class TxnRecords {
     TxnState state = TxnState.ofCode(stored.transactionStatus());
     if (state == null) {
       throw new IllegalArgumentException(
-          "status of a transaction: " + stored.transactionStatus() + " (expected: 0 to 7)");
+          "Unknown transaction status " + stored.transactionStatus() + " (expected: 0 to 7)");
     }
     TreeSet<TopicPartition> partitions = new TreeSet<>();
     List<TransactionLogRecord.Value.Partitions> topics = stored.transactionPartitions();
@@ -113,7 +116,7 @@ final class TxnRecords {
             stored.nextProducerId()));
   }
 
-  /** The partitions are in order, so those of a topic stand together. */
+  /** Groups the partitions by topic, relying on their sort order. */
   private static List<TransactionLogRecord.Value.Partitions> byTopic(Transaction transaction) {
     List<TransactionLogRecord.Value.Partitions> topics = new ArrayList<>();
     String topic = null;
@@ -133,7 +136,7 @@ final class TxnRecords {
     return bytes(KEY_VERSION, new TransactionLogRecord.Key(id));
   }
 
-  @SuppressWarnings("unchecked") // a message's class is that of its type
+  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
   private static <T extends Record> byte[] bytes(short version, T message) {
     ByteBuf out = Unpooled.buffer(FIRST_CAPACITY);
     out.writeShort(version);

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.txn;
 
 /**
- * What the coordinator of transactions goes by.
+ * The broker configs of the transaction coordinator.
  *
  * @param timeoutCheckMs {@code transaction.abort.timed.out.transaction.cleanup.interval.ms}
  * @param idExpirationMs {@code transactional.id.expiration.ms}

@@ -15,12 +15,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactional ids behind one partition of {@code __transaction_state}, and what may be done
- * with them (KIP-98). Owned by its lane.
+ * The transaction coordinator state of one {@code __transaction_state} partition (KIP-98). Owned by
+ * its lane.
  *
- * <p>Every change is a record, in force once it is in the log, and one id has one change on its way
- * at a time. So the last record of an id is all that a coordinator needs to take over: a
- * transaction whose end was decided is ended by whoever reads that decision.
+ * <p>Every change is a record that takes effect once committed, and each transactional id has at
+ * most one change in flight. The latest record of an id is therefore all that a new coordinator
+ * needs; it completes any transaction that it loads in a prepare state.
  */
 public final class TxnShard implements Shard {
   private final Map<String, TxnEntry> entries = new HashMap<>();
@@ -31,8 +31,10 @@ public final class TxnShard implements Shard {
   private final BooleanSupplier extendedRecords;
 
   /**
-   * @param markers brings markers to partitions
-   * @param extendedRecords whether all brokers can read what {@code transaction.version} brings
+   * Creates an empty shard.
+   *
+   * @param extendedRecords whether all brokers can read the version 1 records that {@code
+   *     transaction.version} enables
    */
   public TxnShard(TxnSettings settings, MarkerWriter markers, BooleanSupplier extendedRecords) {
     this.extendedRecords = extendedRecords;
@@ -47,16 +49,16 @@ public final class TxnShard implements Shard {
 
   // ---- requests ----
 
-  /** Give a producer its epoch. */
+  /** Handles an InitProducerId request. */
   public void init(InitRequest request, Consumer<EpochGrant> answer, long nowMs, Effects out) {
     inits.init(request, answer, TxnWaiters.patience(nowMs), nowMs, out);
     upkeep.arm(nowMs);
   }
 
   /**
-   * Add partitions to a producer's transaction, which begins with the first.
+   * Adds partitions to a producer's transaction, starting the transaction if necessary.
    *
-   * @param raising whether the transaction's end is to give the producer its next epoch (KIP-890)
+   * @param raising whether the transaction bumps the producer epoch when it ends (KIP-890)
    */
   public void addPartitions(
       TxnProducer producer,
@@ -100,8 +102,8 @@ public final class TxnShard implements Shard {
   }
 
   /**
-   * End a producer's transaction. Answered when that is decided for good, while the partitions are
-   * still being told.
+   * Handles an EndTxn request. Responds once the prepare record is committed, before the markers
+   * are written.
    */
   public void end(EndRequest request, Consumer<EpochGrant> answer, long nowMs, Effects out) {
     TxnProducer producer = request.producer();
@@ -126,9 +128,10 @@ public final class TxnShard implements Shard {
   }
 
   /**
-   * Whether a partition belongs to a producer's open transaction (KIP-890).
+   * Verifies that a partition is part of a producer's open transaction (KIP-890).
    *
-   * @return {@code NONE} if so, {@code TRANSACTION_ABORTABLE} if not, or why the producer has none
+   * @return {@code NONE} if it is, {@code TRANSACTION_ABORTABLE} if it is not, or another error if
+   *     the producer is invalid or its transaction is completing
    */
   public ErrorCode verify(TxnProducer producer, TopicPartition partition) {
     TxnEntry entry = entries.get(producer.transactionalId());
@@ -153,18 +156,18 @@ public final class TxnShard implements Shard {
     return producer.epoch() == current.holderEpoch() ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED;
   }
 
-  /** How a transactional id stands; null when it is not known. */
+  /** Returns the metadata of a transactional id, or null if it is unknown. */
   public @Nullable Transaction transaction(String transactionalId) {
     TxnEntry entry = entries.get(transactionalId);
     return entry == null ? null : entry.current;
   }
 
-  /** How all of them stand. */
+  /** Returns the metadata of all transactional ids. */
   public Collection<Transaction> transactions() {
     return entries.values().stream().map(entry -> entry.current).filter(Objects::nonNull).toList();
   }
 
-  /** See {@link MarkerWriter}. */
+  /** Handles marker results; see {@link MarkerWriter}. */
   public void onMarkers(
       TxnMarkers sent, Map<TopicPartition, MarkerOutcome> outcomes, long nowMs, Effects out) {
     TxnEntry entry = entries.get(sent.transactionalId());
@@ -187,15 +190,18 @@ public final class TxnShard implements Shard {
     }
   }
 
-  /** Else partitions could hear of an end that the next coordinator decides otherwise. */
+  /**
+   * Returns true. Otherwise markers could be written for an outcome that the next coordinator
+   * decides differently.
+   */
   @Override
   public boolean waitsForReplicas() {
     return true;
   }
 
   /**
-   * A marker that is on its way could end the next transaction; the transactions that it has begun
-   * itself are measured right in any case.
+   * Returns false, because an in-flight marker from before a reload could end the next transaction.
+   * Timeouts of transactions started on this shard are unaffected by clock jumps anyway.
    */
   @Override
   public boolean startsOverWhenClockIsSet() {
@@ -214,7 +220,10 @@ public final class TxnShard implements Shard {
     upkeep.arm(nowMs);
   }
 
-  /** No coordinator does that, but a client that may write here can; the log says what it says. */
+  /**
+   * Schedules the expiration checks. No coordinator writes transactionally to this topic, but a
+   * client with write access can; its records have been replayed like any others.
+   */
   @Override
   public void onTransactionCommitted(long nowMs) {
     upkeep.arm(nowMs);
@@ -222,11 +231,12 @@ public final class TxnShard implements Shard {
 
   @Override
   public void onUnloaded(long nowMs, Effects out) {
-    entries.clear(); // those who wait for the log are answered when it fails them
+    // requests that wait for an append are completed when that append fails
+    entries.clear();
     waiters.onUnloaded(out);
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.txn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the transactions of a transactional id stand (KIP-98). The numbers are those of the log,
- * the names those that tools show.
+ * The transaction state of a transactional id (KIP-98), with the codes stored in the log and the
+ * names that tools show.
  *
  * <pre>
  *   EMPTY ──▶ ONGOING ──▶ PREPARE_COMMIT ──▶ COMPLETE_COMMIT ──▶ ONGOING or EMPTY
@@ -12,21 +12,21 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public enum TxnState {
-  /** A producer has its id and epoch, and no transaction yet. */
+  /** The producer has an id and epoch but has not started a transaction. */
   EMPTY(0, "Empty"),
-  /** Partitions have been added. */
+  /** A transaction is open and has partitions. */
   ONGOING(1, "Ongoing"),
-  /** Decided: what is left is to tell the partitions. */
+  /** The commit is decided, and its markers are being written. */
   PREPARE_COMMIT(2, "PrepareCommit"),
-  /** Decided: what is left is to tell the partitions. */
+  /** The abort is decided, and its markers are being written. */
   PREPARE_ABORT(3, "PrepareAbort"),
-  /** All partitions have the marker. */
+  /** All partitions have the commit marker. */
   COMPLETE_COMMIT(4, "CompleteCommit"),
-  /** All partitions have the marker. */
+  /** All partitions have the abort marker. */
   COMPLETE_ABORT(5, "CompleteAbort"),
-  /** About to be forgotten. Never in the log: there it is a tombstone. */
+  /** The transactional id has expired. Never stored; the log has a tombstone instead. */
   DEAD(6, "Dead"),
-  /** A step that stock makes in memory only. */
+  /** A transient state that Apache Kafka uses in memory only. */
   PREPARE_EPOCH_FENCE(7, "PrepareEpochFence");
 
   private final byte code;
@@ -37,17 +37,17 @@ public enum TxnState {
     this.text = text;
   }
 
-  /** As tools show it. */
+  /** Returns the state name that tools show. */
   public String text() {
     return text;
   }
 
-  /** Its number in the log. */
+  /** Returns the code stored in the log. */
   byte code() {
     return code;
   }
 
-  /** The state of a number in the log; null when there is none. */
+  /** Returns the state with the given code, or null if there is none. */
   static @Nullable TxnState ofCode(int code) {
     for (TxnState state : values()) {
       if (state.code == code) {
@@ -57,7 +57,7 @@ public enum TxnState {
     return null;
   }
 
-  /** The state that tools name so; null when there is none. */
+  /** Returns the state with the given name, or null if there is none. */
   public static @Nullable TxnState ofText(String text) {
     for (TxnState state : values()) {
       if (state.text.equals(text)) {
@@ -67,17 +67,17 @@ public enum TxnState {
     return null;
   }
 
-  /** Whether the end is decided and the partitions are being told. */
+  /** Returns whether the outcome is decided and the markers are being written. */
   public boolean isEnding() {
     return this == PREPARE_COMMIT || this == PREPARE_ABORT;
   }
 
-  /** Whether a transaction is over, and all partitions know it. */
+  /** Returns whether the transaction is complete and all markers are written. */
   boolean hasEnded() {
     return this == COMPLETE_COMMIT || this == COMPLETE_ABORT;
   }
 
-  /** Whether the end is or was a commit. */
+  /** Returns whether the state is a prepared or completed commit. */
   boolean isCommit() {
     return this == PREPARE_COMMIT || this == COMPLETE_COMMIT;
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.txn;
 
-/** Where transactions live. */
+/** Constants for the internal transaction state topic. */
 public final class TxnTopic {
-  /** The topic that they are kept in. */
+  /** The topic that stores transaction metadata. */
   public static final String NAME = "__transaction_state";
 
   private TxnTopic() {}

@@ -9,14 +9,14 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Aborts transactions that stay open for too long, and forgets transactional ids that nobody uses.
- * Owned by its shard.
- */
+/** Aborts timed-out transactions and expires unused transactional ids. Owned by its shard. */
 final class TxnUpkeep {
   private static final Logger log = LoggerFactory.getLogger(TxnUpkeep.class);
 
-  /** As much as stock puts into a batch of tombstones; ids may be long. */
+  /**
+   * Limits a batch of tombstones by the total id length, to about Apache Kafka's batch size,
+   * because ids may be long.
+   */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
   private final Map<String, TxnEntry> entries;
@@ -31,7 +31,10 @@ final class TxnUpkeep {
     this.settings = settings;
   }
 
-  /** There may be something to look after. */
+  /**
+   * Schedules the timeout and expiration checks if there are entries and they are not yet
+   * scheduled.
+   */
   void arm(long nowMs) {
     if (!entries.isEmpty()) {
       if (timeoutCheckAtMs == Long.MAX_VALUE) {
@@ -69,7 +72,8 @@ final class TxnUpkeep {
       anyOpen = true;
       if (!entry.writing && current.startMs() + current.timeoutMs() < nowMs) {
         log.info(
-            "Aborting a transaction that exceeded its producer's transaction.timeout.ms transactionalId={} producerId={} timeoutMs={}",
+            "Aborting a transaction that exceeded its producer's transaction.timeout.ms"
+                + " transactionalId={} producerId={} timeoutMs={}",
             entry.id,
             current.producerId(),
             current.timeoutMs());
@@ -126,7 +130,8 @@ final class TxnUpkeep {
           }
           if (error == ErrorCode.NONE) {
             log.info(
-                "Deleted transactional ids that were unused for transactional.id.expiration.ms count={} expirationMs={} ids={}",
+                "Deleted transactional ids that were unused for transactional.id.expiration.ms"
+                    + " count={} expirationMs={} ids={}",
                 expired.size(),
                 settings.idExpirationMs(),
                 expired.stream().map(entry -> entry.id).toList());

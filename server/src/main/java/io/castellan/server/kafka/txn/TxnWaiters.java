@@ -9,39 +9,42 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Requests that come while the end of the last transaction is being written. They are told {@code
- * CONCURRENT_TRANSACTIONS} by stock and come again after a pause, which is most of the time that a
- * short transaction takes. Here they wait for that end, which is a matter of milliseconds, and are
- * told so only when it is not. Owned by its shard.
+ * Holds requests that arrive while the previous transaction is completing. Apache Kafka returns
+ * {@code CONCURRENT_TRANSACTIONS}, and the client's retry backoff then dominates the latency of
+ * short transactions. Here the request waits for the completion, which normally takes milliseconds,
+ * and gets that error only on a timeout. Owned by its shard.
  */
 final class TxnWaiters {
   private static final int PATIENCE_MS = 100;
 
-  /** A client has one such request under way; whoever sends more is told to come again. */
+  /**
+   * The maximum number of deferred requests per transactional id. A normal client has only one;
+   * excess requests must retry.
+   */
   private static final int MAX_PER_ID = 3;
 
-  /** A request that can be decided anew. */
+  /** A request that can be processed again. */
   interface Request {
     /**
-     * Decide.
+     * Processes the request.
      *
-     * @param untilMs how long it may wait in all
+     * @param untilMs the deadline for deferring it again
      */
     void run(long untilMs, long nowMs, Effects out);
   }
 
-  /** One of them. */
+  /** A deferred request with its deadline and error callback. */
   record Waiting(long untilMs, Request request, Consumer<ErrorCode> refusal) {}
 
   private final Set<TxnEntry> parked = new LinkedHashSet<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
-  /** How long a request that comes now may wait. */
+  /** Returns the deadline for a request that arrives now. */
   static long patience(long nowMs) {
     return nowMs + PATIENCE_MS;
   }
 
-  /** Have a request wait, unless it has waited for too long. */
+  /** Defers a request, or fails it if its deadline has passed or too many are waiting. */
   void park(TxnEntry entry, Waiting waiting, long nowMs, Effects out) {
     if (waiting.untilMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
       out.answer(waiting.refusal, ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -52,7 +55,7 @@ final class TxnWaiters {
     wakeAtMs = Math.min(wakeAtMs, waiting.untilMs);
   }
 
-  /** An id's state has changed: decide again what waits for it. */
+  /** Retries the deferred requests of a transactional id whose state has changed. */
   void onChange(TxnEntry entry, long nowMs, Effects out) {
     if (entry.waiting.isEmpty()) {
       return;
@@ -67,7 +70,7 @@ final class TxnWaiters {
     return wakeAtMs;
   }
 
-  /** Refuse those who have waited for too long. */
+  /** Fails the requests whose deadline has passed. */
   void onTime(long nowMs, Effects out) {
     if (nowMs < wakeAtMs) {
       return;
@@ -86,7 +89,7 @@ final class TxnWaiters {
     }
   }
 
-  /** Another broker coordinates from now on. */
+  /** Fails all deferred requests because the coordinator has moved. */
   void onUnloaded(Effects out) {
     for (TxnEntry entry : parked) {
       entry.waiting.forEach(waiting -> out.answer(waiting.refusal, ErrorCode.NOT_COORDINATOR));

@@ -1,15 +1,15 @@
 /**
- * Producer ids and, with them, all of idempotence and transactions that is not in a partition's
- * log.
+ * The transaction coordinator and producer id allocation: everything about idempotence and
+ * transactions that is outside a partition's log.
  *
- * <p>There are two versions of transactions, which producers of one transactional id may use by
- * turns. In the first, a producer keeps its epoch from one transaction to the next, and what was on
- * its way for too long may get into the wrong one. In the second (KIP-890) every end gives it its
- * next epoch, and partitions are added by their leaders. Which one it is, the request's version
- * says; the cluster's feature {@code transaction.version} only makes clients choose.
+ * <p>There are two transaction protocol versions, and producers with the same transactional id may
+ * alternate between them. In V1 a producer keeps its epoch across transactions, so a delayed
+ * request can land in the wrong one. In V2 (KIP-890) every commit or abort bumps the epoch, and
+ * partition leaders add partitions implicitly. The request version selects the protocol; the {@code
+ * transaction.version} feature only tells clients which to use.
  *
- * <p>Pure cores: an event comes in, what is to be done comes out through the ports that are passed
- * to the constructor. No threads, no channels, no files.
+ * <p>These classes use no threads, channels or files. Events are passed in, and actions go out
+ * through the interfaces given to the constructors.
  */
 @NullMarked
 package io.castellan.server.kafka.txn;

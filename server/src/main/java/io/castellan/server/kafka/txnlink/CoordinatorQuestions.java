@@ -17,7 +17,10 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** Asks the coordinator of a transaction, here or on another broker. */
+/**
+ * Sends partition verification and add requests to a transaction's coordinator, on this broker or
+ * another.
+ */
 public final class CoordinatorQuestions implements TxnMembership {
   private final KeyedShards<TxnShard> shards;
   private final Supplier<ClusterImage> cluster;
@@ -27,11 +30,12 @@ public final class CoordinatorQuestions implements TxnMembership {
   private final GatheredQuestions gathered = new GatheredQuestions(this::ask);
 
   /**
-   * @param shards of this broker
-   * @param cluster says who coordinates
-   * @param brokerId this broker's
-   * @param peers the ways to other brokers
-   * @param times counts what is asked
+   * Creates a manager.
+   *
+   * @param shards the transaction coordinator shards on this broker
+   * @param cluster supplies the current partition leaders
+   * @param peers the clients for other brokers
+   * @param times records request latencies and failures
    */
   public CoordinatorQuestions(
       KeyedShards<TxnShard> shards,

@@ -12,26 +12,25 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Questions about the partitions of open transactions. While one is under way for a producer, what
- * else is asked in its name waits, and goes together with the next: a transaction that writes to
- * many partitions begins with two records in the coordinator's log, and not with one for each. From
- * any thread.
+ * Batches partition verification and add requests per producer. While one request is in flight,
+ * later ones wait and are sent together. A transaction that writes to many partitions thus starts
+ * with two coordinator log records instead of one per partition. Thread-safe.
  */
 final class GatheredQuestions {
 
   /**
-   * What may be asked in one go.
+   * Identifies the requests that can be batched together.
    *
-   * @param adds whether the partitions are to be added; else whether they belong to the transaction
+   * @param adds true to add the partitions, false to only verify them
    */
   record Subject(TxnProducer producer, boolean adds) {}
 
-  /** Brings a question to the coordinator. */
+  /** Sends a batch to the transaction coordinator. */
   interface Asker {
     /**
-     * Ask.
+     * Sends one batch.
      *
-     * @param answer told once, by any thread, what is said of each partition
+     * @param answer called once, on any thread, with the error for each partition
      */
     void ask(
         Subject subject,
@@ -43,7 +42,9 @@ final class GatheredQuestions {
 
   private final Asker asker;
 
-  /** What waits, by subject; an empty list while a question is under way and nothing waits. */
+  /**
+   * The queued requests by key. An empty list means that a request is in flight and none is queued.
+   */
   private final Map<Subject, List<Question>> waiting = new ConcurrentHashMap<>();
 
   GatheredQuestions(Asker asker) {
@@ -51,9 +52,9 @@ final class GatheredQuestions {
   }
 
   /**
-   * Ask about one partition.
+   * Submits a request for one partition.
    *
-   * @param answer told by any thread
+   * @param answer called on any thread
    */
   void ask(Subject subject, TopicPartition partition, Consumer<ErrorCode> answer) {
     Question question = new Question(partition, answer);

@@ -12,7 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 
-/** Appends markers to partitions that are led here. From any thread. */
+/** Appends transaction markers to partitions that this broker leads. Thread-safe. */
 public final class MarkerAppender {
   private static final int MARKER_BYTES = 128;
 
@@ -21,28 +21,35 @@ public final class MarkerAppender {
   private final Listener listener;
 
   /**
-   * The end of a transaction, as a partition gets it.
+   * A transaction marker for one partition.
    *
-   * @param raising see {@link io.castellan.server.kafka.txn.TxnMarkers}
+   * @param raising whether the marker has a bumped epoch; see {@link
+   *     io.castellan.server.kafka.txn.TxnMarkers}
    */
   public record Marker(
       long producerId, short epoch, boolean committed, boolean raising, int coordinatorEpoch) {}
 
-  /** Those that keep what a partition's records say, and must know which of them count. */
+  /**
+   * Notifies components that derive state from a partition's records, such as the group
+   * coordinator, of completed transactions.
+   */
   public interface Listener {
     /**
-     * A marker is committed, and its coordinator has not been answered yet. From any thread.
+     * Called when a marker is committed, before the transaction coordinator gets its response. Runs
+     * on any thread.
      *
-     * @param offset of the marker
-     * @param committed whether it is a COMMIT
+     * @param offset the marker's offset
+     * @param committed whether it is a COMMIT marker
      */
     void onMarker(String topic, int partition, long producerId, long offset, boolean committed);
   }
 
   /**
-   * @param clock for the markers' timestamps
-   * @param timeoutMs how long to wait for replicas, {@code request.timeout.ms}
-   * @param listener told of every marker
+   * Creates an appender.
+   *
+   * @param clock supplies the marker timestamps
+   * @param timeoutMs how long to wait for replication, {@code request.timeout.ms}
+   * @param listener notified of every marker
    */
   public MarkerAppender(Clock clock, int timeoutMs, Listener listener) {
     this.clock = clock;
@@ -51,9 +58,9 @@ public final class MarkerAppender {
   }
 
   /**
-   * Append a marker.
+   * Appends a marker.
    *
-   * @param whenDone told {@code NONE} when all replicas in sync have it, or why not
+   * @param whenDone receives {@code NONE} once the whole ISR has it, or the error
    */
   public void append(PartitionProxy partition, Marker marker, Consumer<ErrorCode> whenDone) {
     ByteBuf batch = batchOf(marker);

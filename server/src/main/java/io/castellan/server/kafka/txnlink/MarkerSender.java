@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** Brings markers to the leaders of partitions. From any thread. */
+/** Sends transaction markers to the leaders of their partitions. Thread-safe. */
 public final class MarkerSender implements MarkerWriter {
   private final PartitionTable partitions;
   private final Supplier<ClusterImage> cluster;
@@ -29,11 +29,13 @@ public final class MarkerSender implements MarkerWriter {
   private final BiConsumer<TxnMarkers, Map<TopicPartition, MarkerOutcome>> whenDone;
 
   /**
-   * @param partitions that are hosted here
-   * @param cluster says who leads the others
-   * @param appender for those that are led here
-   * @param peers for those that are led elsewhere
-   * @param whenDone told what became of them, by any thread
+   * Creates a sender.
+   *
+   * @param partitions the partitions hosted on this broker
+   * @param cluster supplies the current partition leaders
+   * @param appender writes to partitions led by this broker
+   * @param peers the clients for other leaders
+   * @param whenDone receives the outcome for each partition, on any thread
    */
   public MarkerSender(
       PartitionTable partitions,
@@ -70,8 +72,8 @@ public final class MarkerSender implements MarkerWriter {
       if (led != null && led.role().leads()) {
         appender.append(led, marker, error -> gathering.add(partition, outcomeOf(error)));
       } else if (known == null) {
-        // It was deleted meanwhile; unless this broker has just started, and has yet to hear what
-        // there is. Then it does not know of the topic that makes it a coordinator either.
+        // The partition was deleted, unless this broker has just started and has no metadata yet.
+        // In that case it does not know the transaction state topic either.
         boolean deleted = image.topic(TxnTopic.NAME) != null;
         gathering.add(partition, deleted ? MarkerOutcome.DONE : MarkerOutcome.LATER);
       } else {
@@ -89,21 +91,21 @@ public final class MarkerSender implements MarkerWriter {
         });
   }
 
-  /** What an error means for the coordinator. */
+  /** Maps a marker append error to its outcome. */
   static MarkerOutcome outcomeOf(ErrorCode error) {
     return switch (error) {
       case NONE -> MarkerOutcome.DONE;
-      // The partition has heard of a later epoch of the producer: what is open there is not of this
-      // transaction.
+      // The partition has seen a higher producer epoch, so any open transaction there is a later
+      // one.
       case INVALID_PRODUCER_EPOCH -> MarkerOutcome.DONE;
-      // The producer can have written nothing into a log of an old format.
+      // The producer cannot have written transactionally to a log with an old message format.
       case UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_VERSION -> MarkerOutcome.DONE;
       case TRANSACTION_COORDINATOR_FENCED -> MarkerOutcome.REPLACED;
       default -> MarkerOutcome.LATER;
     };
   }
 
-  /** The outcomes of one transaction, told together. */
+  /** Collects the outcomes of one transaction's markers and reports them together. */
   private final class Gathering {
     private final TxnMarkers markers;
     private final Map<TopicPartition, MarkerOutcome> outcomes = new ConcurrentHashMap<>();
@@ -114,7 +116,7 @@ public final class MarkerSender implements MarkerWriter {
       this.left = new AtomicInteger(markers.partitions().size());
     }
 
-    /** Once for every partition. */
+    /** Records an outcome. Must be called once per partition. */
     void add(TopicPartition partition, MarkerOutcome outcome) {
       outcomes.put(partition, outcome);
       if (left.decrementAndGet() == 0) {

@@ -7,12 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/** How long it takes to ask coordinators about transactions, and how often in vain. Any thread. */
+/**
+ * The latency and failure count of partition verification and add requests to transaction
+ * coordinators. Thread-safe.
+ */
 public final class QuestionTimes {
   private final SharedSummary micros = new SharedSummary();
   private final LongAdder failures = new LongAdder();
 
-  /** An answer that is counted on its way. */
+  /** Wraps a callback so that it records the latency and any failure. */
   Consumer<ErrorCode> timed(Consumer<ErrorCode> answer) {
     long begunNanos = System.nanoTime();
     return error -> {
@@ -24,12 +27,12 @@ public final class QuestionTimes {
     };
   }
 
-  /** How long the questions took, in microseconds. */
+  /** Returns the request latencies in microseconds. */
   public SummaryReading micros() {
     return micros.read();
   }
 
-  /** How many partitions were found to be in no transaction, or could not be asked about. */
+  /** Returns the number of partitions whose verification or addition failed. */
   public long failures() {
     return failures.sum();
   }

@@ -26,16 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Markers for the partitions of one other broker: one request at a time, with all that has come
- * while the last was under way. Owned by the link's event loop.
+ * Sends WriteTxnMarkers requests to one other broker. One request is in flight at a time, and
+ * markers that arrive in the meantime are batched into the next. Owned by the link's event loop.
  */
 public final class RemoteMarkers {
   private static final Logger log = LoggerFactory.getLogger(RemoteMarkers.class);
 
-  /** So many transactions end in one request; the rest goes with the next. */
+  /** The maximum number of transactions per request. */
   private static final int MAX_MARKERS = 500;
 
-  /** Which says whether an end has raised the producer's epoch (KIP-1228). */
+  /** The WriteTxnMarkers version that carries the transaction version (KIP-1228). */
   private static final int NEWEST = 2;
 
   private final BrokerLink link;
@@ -44,7 +44,7 @@ public final class RemoteMarkers {
   private final ArrayDeque<Parcel> waiting = new ArrayDeque<>();
   private boolean busy;
 
-  /** The end of a transaction, for some of its partitions. */
+  /** A transaction's marker for some of its partitions. */
   private record Parcel(
       TxnMarkers markers,
       List<TopicPartition> partitions,
@@ -55,6 +55,8 @@ public final class RemoteMarkers {
   }
 
   /**
+   * Creates a channel.
+   *
    * @param loop the link's event loop
    */
   public RemoteMarkers(BrokerLink link, Executor loop) {
@@ -64,9 +66,9 @@ public final class RemoteMarkers {
   }
 
   /**
-   * Send markers. From any thread.
+   * Queues markers for sending. Thread-safe.
    *
-   * @param told what became of each partition's
+   * @param told receives the outcome for each partition
    */
   void send(
       TxnMarkers markers,
@@ -87,7 +89,8 @@ public final class RemoteMarkers {
     spoken.learn(
         this::send,
         reason -> {
-          log.debug("markers not written, they are sent again reason={}", reason);
+          log.debug(
+              "Failed to negotiate the WriteTxnMarkers version, will retry reason={}", reason);
           busy = false;
           List<Parcel> failed = List.copyOf(waiting);
           waiting.clear();
@@ -96,7 +99,7 @@ public final class RemoteMarkers {
   }
 
   private void send(int version) {
-    // The answer tells transactions apart by their producer ids alone.
+    // The response identifies transactions only by producer id, so send one marker per producer.
     Map<Long, Parcel> sent = new HashMap<>();
     List<WritableTxnMarker> request = new ArrayList<>();
     while (!waiting.isEmpty()
@@ -120,7 +123,7 @@ public final class RemoteMarkers {
 
           @Override
           public void onFailure(String reason) {
-            log.debug("markers not written, they are sent again reason={}", reason);
+            log.debug("WriteTxnMarkers request failed, will retry reason={}", reason);
             end(sent);
           }
         });

@@ -18,16 +18,20 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Questions about the transactions that one other broker coordinates: one request at a time, with
- * all that has come while the last was under way. Owned by the link's event loop.
+ * Sends AddPartitionsToTxn requests to the transaction coordinator on one other broker. One request
+ * is in flight at a time, and those that arrive in the meantime are batched into the next. Owned by
+ * the link's event loop.
  */
 public final class RemoteQuestions {
   private static final int MAX_QUESTIONS = 500;
 
-  /** Which has an error for a partition that is not in the transaction. */
+  /** The version that has an error code for a partition that is not in the transaction. */
   private static final int NEWEST = 5;
 
-  /** Older brokers cannot be asked, and everything is taken for verified, as by stock. */
+  /**
+   * The first version that supports verification. With older brokers verification is skipped, as in
+   * Apache Kafka.
+   */
   private static final int FIRST_WITH_QUESTIONS = 4;
 
   private final BrokerLink link;
@@ -42,6 +46,8 @@ public final class RemoteQuestions {
       Consumer<Function<TopicPartition, ErrorCode>> answer) {}
 
   /**
+   * Creates a channel.
+   *
    * @param loop the link's event loop
    */
   public RemoteQuestions(BrokerLink link, Executor loop) {
@@ -50,7 +56,7 @@ public final class RemoteQuestions {
     this.spoken = new SpokenVersion(link, ApiKey.ADD_PARTITIONS_TO_TXN, NEWEST);
   }
 
-  /** Ask. From any thread. */
+  /** Queues a request. Thread-safe. */
   void ask(
       GatheredQuestions.Subject subject,
       List<TopicPartition> partitions,
@@ -88,7 +94,7 @@ public final class RemoteQuestions {
   }
 
   private void send(int version) {
-    // The answer tells transactions apart by their ids: one question about each.
+    // The response identifies transactions by transactional id, so send one entry per id.
     Map<String, Question> asked = new HashMap<>();
     List<AddPartitionsToTxn.Request.Transaction> request = new ArrayList<>();
     while (!waiting.isEmpty()
@@ -105,8 +111,8 @@ public final class RemoteQuestions {
         AddPartitionsToTxn.Response.class,
         new Reply<AddPartitionsToTxn.Response>() {
           @Override
-          public void onAnswer(AddPartitionsToTxn.Response answer) {
-            for (AddPartitionsToTxn.Response.Result result : answer.resultsByTransaction()) {
+          public void onAnswer(AddPartitionsToTxn.Response response) {
+            for (AddPartitionsToTxn.Response.Result result : response.resultsByTransaction()) {
               Question question = asked.remove(result.transactionalId());
               if (question != null) {
                 Map<TopicPartition, ErrorCode> errors = errorsOf(result);

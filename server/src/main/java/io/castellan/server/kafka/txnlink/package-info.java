@@ -1,14 +1,13 @@
 /**
- * What the coordinators of transactions and the leaders of partitions tell one another.
+ * Communication between transaction coordinators and partition leaders.
  *
- * <p>From the coordinator: the ends of transactions, as control batches that say COMMIT or ABORT
- * (KIP-98). {@link io.castellan.server.kafka.txnlink.MarkerSender} finds the leaders; a partition
- * that is led here gets its marker at once, one that is led elsewhere through that broker. Nothing
- * is tried again here: the coordinator's core decides when.
+ * <p>From the coordinator: COMMIT and ABORT markers (KIP-98). {@link
+ * io.castellan.server.kafka.txnlink.MarkerSender} appends them directly to partitions led by this
+ * broker and sends the others to their leaders. Nothing is retried here; the coordinator schedules
+ * retries.
  *
- * <p>To the coordinator: whether a partition belongs to a transaction that would begin in it, or
- * that it shall belong to it (KIP-890), by {@link
- * io.castellan.server.kafka.txnlink.CoordinatorQuestions}.
+ * <p>To the coordinator: requests to verify or add a partition before a transaction's first write
+ * to it (KIP-890), through {@link io.castellan.server.kafka.txnlink.CoordinatorQuestions}.
  */
 @NullMarked
 package io.castellan.server.kafka.txnlink;

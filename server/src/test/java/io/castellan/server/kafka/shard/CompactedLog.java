@@ -26,16 +26,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log in memory that can be compacted at any time. What is appended is in it at once; that is
- * acknowledged in order, when the test says so.
+ * An in-memory coordinator log that can be compacted at any time. Appends are stored immediately
+ * and acknowledged in order when the test requests it.
  */
 public final class CompactedLog implements ShardLog {
 
   /**
-   * A record, or a marker.
+   * A record or a transaction marker.
    *
-   * @param producerId -1 outside of transactions
-   * @param ending null for a record
+   * @param producerId -1 for a non-transactional record
+   * @param ending null for a data record
    */
   private record Entry(
       long offset,
@@ -48,7 +48,7 @@ public final class CompactedLog implements ShardLog {
   private final ArrayDeque<Runnable> unacknowledged = new ArrayDeque<>();
   private long nextOffset;
 
-  /** Why the next append fails; {@code NONE} if it does not. */
+  /** The error with which the next append fails; {@code NONE} to let it succeed. */
   public ErrorCode refusal = ErrorCode.NONE;
 
   @Override
@@ -88,9 +88,9 @@ public final class CompactedLog implements ShardLog {
   }
 
   /**
-   * End a producer's transaction.
+   * Appends a transaction marker.
    *
-   * @param whenWritten told the marker's offset when it is acknowledged
+   * @param whenWritten receives the marker's offset when it is acknowledged
    */
   public void end(long producerId, boolean committed, Consumer<Long> whenWritten) {
     long offset = nextOffset++;
@@ -99,7 +99,7 @@ public final class CompactedLog implements ShardLog {
     unacknowledged.add(() -> whenWritten.accept(offset));
   }
 
-  /** Acknowledge what was written first; whether there was something. */
+  /** Acknowledges the oldest unacknowledged append and returns whether there was one. */
   public boolean acknowledge() {
     Runnable first = unacknowledged.poll();
     if (first != null) {
@@ -108,12 +108,14 @@ public final class CompactedLog implements ShardLog {
     return first != null;
   }
 
-  /** Whether all that was written is acknowledged. */
+  /** Returns whether all appends are acknowledged. */
   public boolean isQuiet() {
     return unacknowledged.isEmpty();
   }
 
-  /** Keep of every key only the last record that counts, up to the first open transaction. */
+  /**
+   * Compacts the log up to the last stable offset, keeping the latest committed record of each key.
+   */
   public void compact() {
     Map<Long, ControlRecord.Type> endings = new HashMap<>();
     Set<Long> aborted = new HashSet<>();
@@ -146,7 +148,7 @@ public final class CompactedLog implements ShardLog {
                 && (entry.value == null || last.getOrDefault(entry.key, -1L) != entry.offset));
   }
 
-  /** Let a shard take over that has read nothing yet. */
+  /** Loads the log into an empty shard. */
   public void load(Shard shard) {
     ShardLoader loader = new ShardLoader(new ReadableRecords("", 0, shard, new LongAdder()));
     read(0, 0, Isolation.LOG_END, loader);

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A log in which records are missing, damaged, or in one another's place, as a client that may
- * write to it can leave it.
+ * Corrupts a coordinator log by dropping, mutating or swapping records, as a client with write
+ * access to the topic could.
  */
 public final class DamagedLog {
   private static final int MAX_FAULTS = 6;
@@ -16,9 +16,9 @@ public final class DamagedLog {
   private DamagedLog() {}
 
   /**
-   * Some faults more than in another log, which stays as it is.
+   * Returns a copy of the log with a few random faults.
    *
-   * @param log not empty
+   * @param log a non-empty log, which is not modified
    */
   public static List<CoordinatorRecord> of(List<CoordinatorRecord> log, Random random) {
     List<CoordinatorRecord> records = new ArrayList<>(log);

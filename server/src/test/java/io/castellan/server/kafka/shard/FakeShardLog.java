@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One log in memory, written by the tests, whose batches are handed over one by one. */
+/** An in-memory coordinator log that tests write directly. Reads return one batch at a time. */
 final class FakeShardLog implements ShardLog {
   final ByteBuf content = Unpooled.buffer();
   final List<BiConsumer<ErrorCode, Long>> appends = new ArrayList<>();
@@ -22,10 +22,10 @@ final class FakeShardLog implements ShardLog {
   Uuid topicId = new Uuid(1, 2);
   int leaderEpoch;
 
-  /** Where the last read started. */
+  /** The start offset of the last read. */
   long readFrom = -1;
 
-  /** The end for who reads what is complete; {@link Long#MAX_VALUE} for the log's. */
+  /** The last stable offset for committed reads; {@link Long#MAX_VALUE} for the log end. */
   long stableOffset = Long.MAX_VALUE;
 
   @Override
@@ -35,7 +35,7 @@ final class FakeShardLog implements ShardLog {
     appends.add(whenCommitted);
   }
 
-  /** Every batch counts as one offset. */
+  /** Reads the log, counting each batch as one offset. */
   @Override
   public ErrorCode read(int partition, long fromOffset, Isolation until, BatchSink sink) {
     readFrom = fromOffset;

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 class KeyedShardsTest {
 
   @Test
-  void findsTheSamePartitionAsStock() {
-    // The hashes of the last two are below 0, and the lowest int.
+  void partitionForKeyMatchesApacheKafka() {
+    // The last two keys have a negative hash and a hash of Integer.MIN_VALUE.
     for (String key : List.of("", "group", "console-consumer-12345", "polygenelubricants")) {
       for (int count : new int[] {1, 3, 50}) {
         assertEquals(Utils.abs(key.hashCode()) % count, KeyedShards.partitionOf(key, count), key);

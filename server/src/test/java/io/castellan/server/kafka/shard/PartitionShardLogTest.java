@@ -20,11 +20,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a coordinator's load is told of a disk that has damaged the log. */
+/** Tests how reads of a coordinator log report on-disk corruption. */
 class PartitionShardLogTest {
   private static final TopicPartition PARTITION = new TopicPartition("internal", 0);
 
-  /** Where these stand in a batch. */
+  /** Byte positions of fields in a batch header. */
   private static final int MAGIC = 16;
 
   private static final int LAST_OFFSET_DELTA = 23;
@@ -55,13 +55,13 @@ class PartitionShardLogTest {
   }
 
   @Test
-  void anUnreadableHeaderIsAnError() throws IOException {
+  void corruptBatchHeaderIsStorageError() throws IOException {
     damage(MAGIC, (byte) 99);
     assertEquals(List.of(), read(ErrorCode.KAFKA_STORAGE_ERROR));
   }
 
   @Test
-  void aBatchThatClaimsToReachBeyondTheLogDoesNotHideTheOthers() throws IOException {
+  void lastOffsetBeyondLogEndIsStorageError() throws IOException {
     damage(LAST_OFFSET_DELTA, (byte) 1);
     read(ErrorCode.KAFKA_STORAGE_ERROR);
   }
@@ -74,7 +74,7 @@ class PartitionShardLogTest {
     return offsets;
   }
 
-  /** Changes a byte of the first batch. */
+  /** Overwrites one byte of the first batch. */
   private void damage(int position, byte value) throws IOException {
     Path segment = dir.resolve(PARTITION + "/00000000000000000000.log");
     try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {

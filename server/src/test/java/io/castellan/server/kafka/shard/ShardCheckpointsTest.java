@@ -78,7 +78,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void keepTheLastValueOfEveryKeyAcrossARestart() {
+  void restoresLatestValueOfEveryKeyAfterRestart() {
     append(1, "a", "1");
     append(2, "b", "2");
     append(3, "a", "3");
@@ -94,7 +94,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void endInTheMiddleOfABatchWhenTheyAreStopped() {
+  void cancellationStopsInMiddleOfBatch() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < 10; i++) {
       batch.append(1, bytes("key" + i), bytes("value"));
@@ -107,7 +107,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void goOnWhereTheyStopped() {
+  void updateResumesFromCheckpointOffset() {
     append(1, "a", "1");
     try (ShardCheckpoints checkpoints = open()) {
       checkpoints.advance(PARTITION);
@@ -121,7 +121,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void endBeforeTheFirstOpenTransaction() {
+  void checkpointEndsBeforeFirstOpenTransaction() {
     append(1, "a", "1");
     appendInTransaction("b", "2");
     append(3, "c", "3");
@@ -140,14 +140,14 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void countForNothingInAnotherLog() {
+  void ignoresCheckpointThatDoesNotMatchLog() {
     append(1, "a", "1");
     try (ShardCheckpoints checkpoints = open()) {
       checkpoints.advance(PARTITION);
-      log.leaderEpoch = 1; // truncated, and written again by another leader
+      log.leaderEpoch = 1; // the log was truncated and rewritten by another leader
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
       log.leaderEpoch = 0;
-      log.topicId = new Uuid(1, 3); // deleted, and made again
+      log.topicId = new Uuid(1, 3); // the topic was deleted and recreated
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
       assertEquals(0, checkpoints.restore(PARTITION + 1, this::onRecord));
       assertEquals(Map.of(), restored);
@@ -161,7 +161,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void makeNoFileToFindNothing() {
+  void restoreDoesNotCreateFile() {
     try (ShardCheckpoints checkpoints = open()) {
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
     }
@@ -169,7 +169,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void makeNoFileForALogThatIsHardlyLonger() {
+  void createsFileOnlyWhenCheckpointSavesEnoughRecords() {
     append(1, "a", "1");
     append(2, "b", "2");
     append(3, "a", "3");
@@ -186,9 +186,9 @@ class ShardCheckpointsTest {
     assertEquals(Map.of("a", "4@4", "b", "2@2"), restored);
   }
 
-  /** Reading a log takes time, and it cannot be long enough before it has grown so much. */
+  /** Reading the log is expensive, so it is skipped until the log can have grown enough. */
   @Test
-  void lookAgainWhenTheLogMayBeLongEnough() {
+  void skipsRoundsUntilLogCanBeLongEnough() {
     append(1, "a", "1");
     long minSpared = 2L * ShardCheckpoints.RECORDS_PER_ROUND;
     try (ShardCheckpoints checkpoints =
@@ -206,7 +206,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void tellWhoReadsOneWhileItIsWritten() {
+  void readerDetectsConcurrentRewrite() {
     LastRecords last = new LastRecords(Long.MAX_VALUE, () -> false);
     append(1, "a", "1");
     last.follow(log, PARTITION, 0);
@@ -222,7 +222,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void giveUpOnAPartitionThatKeepsTooMuch() {
+  void cancelsCheckpointThatExceedsMemoryLimit() {
     append(1, "a", "1");
     append(1, "a", "2");
     append(1, "b", "3");
@@ -231,7 +231,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void fillSeveralBlocks() {
+  void restoresCheckpointWithMultipleBlocks() {
     int count = 10_000;
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < count; i++) {
@@ -249,7 +249,7 @@ class ShardCheckpointsTest {
   }
 
   @Test
-  void startAnewFromADamagedFile() throws IOException {
+  void recreatesCorruptCheckpointFile() throws IOException {
     append(1, "a", "1");
     Files.write(directory.resolve("checkpoints"), bytes("no checkpoints"));
     try (ShardCheckpoints checkpoints = open()) {

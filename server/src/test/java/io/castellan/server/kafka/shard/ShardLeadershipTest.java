@@ -21,7 +21,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a broker serves as a coordinator, by what comes of the controller's orders. */
+/**
+ * Tests when a broker acts as coordinator, depending on the results of LeaderAndIsr and
+ * StopReplica.
+ */
 class ShardLeadershipTest {
   private static final TopicPartition PARTITION = new TopicPartition("internal", 0);
   private static final int BROKER = 1;
@@ -61,18 +64,18 @@ class ShardLeadershipTest {
   }
 
   @Test
-  void whoFollowsServesNobody() {
+  void followerReturnsNotCoordinator() {
     assertEquals(ErrorCode.NOT_COORDINATOR, decide(OTHER, 6));
   }
 
   @Test
-  void anOrderThatIsTooLateChangesNothing() {
+  void ignoresLeaderAndIsrFromStaleController() {
     host.outcome = ErrorCode.STALE_CONTROLLER_EPOCH;
     assertEquals(ErrorCode.NONE, decide(OTHER, 4));
   }
 
   @Test
-  void whoHasLostTheLogServesNobodyUntilItLeadsAgain() {
+  void resignsOnStorageErrorUntilElectedAgain() {
     host.outcome = ErrorCode.KAFKA_STORAGE_ERROR;
     assertEquals(ErrorCode.NOT_COORDINATOR, decide(OTHER, 6));
     host.outcome = ErrorCode.NONE;
@@ -80,7 +83,7 @@ class ShardLeadershipTest {
   }
 
   @Test
-  void whoCannotStopALogThatIsLostServesNobody() {
+  void resignsWhenStopReplicaFailsWithStorageError() {
     host.outcome = ErrorCode.KAFKA_STORAGE_ERROR;
     leadership.stopReplica(PARTITION, 5, false);
     assertEquals(ErrorCode.NOT_COORDINATOR, ask());
@@ -101,7 +104,7 @@ class ShardLeadershipTest {
     return ask();
   }
 
-  /** What a client is told. */
+  /** Submits a request and returns the error that a client would get. */
   private ErrorCode ask() {
     List<ErrorCode> answers = new ArrayList<>();
     drain();

@@ -68,7 +68,7 @@ class ShardRuntimeTest {
 
   private boolean waitsForReplicas;
 
-  /** Remembers keys; wakes when told to. */
+  /** A shard that records its callbacks and has a settable timer deadline. */
   private final class FakeShard implements Shard {
     final List<String> events = new ArrayList<>();
     long wakeAtMs = Long.MAX_VALUE;
@@ -76,7 +76,7 @@ class ShardRuntimeTest {
     @Override
     public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
       if (key.remaining() < 2 && value == null) {
-        throw new IndexOutOfBoundsException("key cut short");
+        throw new IndexOutOfBoundsException("truncated key");
       }
       events.add(
           StandardCharsets.UTF_8.decode(key)
@@ -97,7 +97,7 @@ class ShardRuntimeTest {
     @Override
     public void onLoaded(int leaderEpoch, PendingRecords pending, long nowMs, Effects out) {
       if (events.contains("a=contradiction")) {
-        throw new IllegalStateException("a contradicts itself");
+        throw new IllegalStateException("inconsistent state for key a");
       }
       events.add("loaded");
     }
@@ -149,7 +149,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void servesNobodyBeforeWhatItGoesByIsOnAllReplicas() {
+  void rejectsRequestsUntilLogIsReplicated() {
     waitsForReplicas = true;
     lead(0, 1);
     runtime.submit(0, (shard, nowMs, out) -> heard.add("served"), error -> heard.add("" + error));
@@ -163,7 +163,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void loadsTheLogAndLeavesOutWhatWasNotCommitted() {
+  void loadSkipsAbortedAndOpenTransactions() {
     new RecordBatchBuilder(log.content).append(1, bytes("a"), bytes("1")).finish();
     new RecordBatchBuilder(log.content)
         .baseOffset(1)
@@ -189,9 +189,9 @@ class ShardRuntimeTest {
     assertEquals(List.of("a=1", "aa=null", "committed=2", "loaded"), made.get(0).events);
   }
 
-  /** Others may have to be loaded first, and their clients wait. */
+  /** The delay lets other shards, whose clients are waiting, load first. */
   @Test
-  void looksWhetherALongLogIsWorthACheckpointAMinuteLater() {
+  void checkpointsLongLogOneMinuteAfterLoad() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < ShardCheckpoints.RECORDS_PER_ROUND; i++) {
       batch.append(1, bytes("a"), bytes("1"));
@@ -208,19 +208,19 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void takesInWhatWasOpenWhenItsMarkerComes() {
+  void appliesOpenTransactionOnCommitMarker() {
     transactional(7, 0, "first");
     transactional(8, 1, "aborted");
     lead(3, 0);
     runtime.onMarker(3, 8, 2, false);
     runtime.onMarker(3, 7, 3, true);
-    runtime.onMarker(3, 7, 4, true); // again, as after an answer that was lost
+    runtime.onMarker(3, 7, 4, true); // a duplicate marker, as after a lost response
     drain();
     assertEquals(List.of("loaded", "first=x", "committed"), made.get(0).events);
   }
 
   @Test
-  void takesInWhatAMarkerCommitsWhileTheLogIsRead() {
+  void appliesMarkerThatArrivesDuringLoad() {
     transactional(7, 0, "early");
     runtime.onLeading(3, 0);
     drain();
@@ -232,7 +232,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void aMarkerThatWasReadAlreadyDoesNotEndTheNextTransaction() {
+  void alreadyReplayedMarkerDoesNotEndNextTransaction() {
     transactional(7, 0, "first");
     marker(1, 7, ControlRecord.Type.COMMIT);
     transactional(7, 2, "next");
@@ -246,7 +246,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void passesOverWhatItCannotRead() {
+  void skipsUnreadableRecords() {
     plain(0, "a", "1");
     plain(1, "?", null);
     plain(2, "b", "2");
@@ -264,9 +264,9 @@ class ShardRuntimeTest {
     assertEquals(2, runtime.unreadableCount());
   }
 
-  /** A directory of 0.10, or one of a later broker with log.message.format.version=0.10. */
+  /** Such logs come from 0.10 brokers, or from later ones with log.message.format.version=0.10. */
   @Test
-  void readsMessagesFromBeforeThereWereBatches() throws InvalidRecordException {
+  void loadsLegacyMessageFormat() throws InvalidRecordException {
     ByteBuf batch = Unpooled.buffer();
     new RecordBatchBuilder(batch)
         .append(1, bytes("a"), bytes("1"))
@@ -288,7 +288,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void passesOverADamagedBatch() {
+  void skipsCorruptBatch() {
     plain(0, "a", "1");
     plain(1, "b", "2");
     int last = log.content.writerIndex() - 2;
@@ -300,7 +300,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void aLogThatMakesNoSenseKeepsOnlyItsOwnPartitionFromBeingServed() {
+  void inconsistentLogAffectsOnlyItsOwnPartition() {
     plain(0, "a", "contradiction");
     lead(3, 0);
     runtime.submit(3, (shard, nowMs, out) -> heard.add("ran"), error -> heard.add(error.name()));
@@ -311,9 +311,11 @@ class ShardRuntimeTest {
     assertEquals(List.of("COORDINATOR_LOAD_IN_PROGRESS", "ran"), heard);
   }
 
-  /** Compaction would keep only the later record; what counts must not depend on it. */
+  /**
+   * Compaction keeps only the later record, and the replayed state must not depend on compaction.
+   */
   @Test
-  void ofTwoRecordsOfAKeyTheLaterCountsWheneverTransactionsEnd() {
+  void laterRecordOfKeyWinsRegardlessOfCommitOrder() {
     transactional(7, 0, "a");
     transactional(8, 1, "a");
     transactional(7, 2, "b");
@@ -325,7 +327,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void whatIsWrittenWhileATransactionIsOpenOutlastsIt() {
+  void plainWriteSupersedesEarlierPendingTransactionalWrite() {
     transactional(7, 0, "a");
     transactional(7, 1, "b");
     lead(3, 0);
@@ -366,7 +368,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void refusesWithTheReasonUntilItIsLoaded() {
+  void returnsNotCoordinatorThenLoadInProgressUntilLoaded() {
     runtime.submit(3, (shard, nowMs, out) -> heard.add("ran"), error -> heard.add(error.name()));
     runtime.onLeading(3, 0);
     drain();
@@ -380,7 +382,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void refusesWhenItHasTooMuchToDo() {
+  void returnsCoordinatorNotAvailableWhenQueueIsFull() {
     lead(3, 0);
     for (int i = 0; i < 5; i++) {
       runtime.submit(3, (shard, nowMs, out) -> {}, error -> heard.add(error.name()));
@@ -390,13 +392,14 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void whoBringsARequestDoesNotGiveTheAnswersToMany() throws InterruptedException {
+  void largeResponseBatchIsSentByLaneThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();
     Set<String> answering = ConcurrentHashMap.newKeySet();
     int many = 100;
-    for (int i = 0; i < 20; i++) { // the lane's thread may come first now and then
+    for (int i = 0; i < 20; i++) {
+      // repeated, because the lane's own thread sometimes runs the task
       CountDownLatch left = new CountDownLatch(many);
       runtime.submitBrief(
           0,
@@ -418,7 +421,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void answersOnlyWhatIsCommitted() {
+  void respondsToAppendOnlyAfterCommit() {
     lead(3, 0);
     runtime.submit(
         3,
@@ -437,7 +440,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void tellsWhoWaitsForTheLogThatThePartitionMoved() {
+  void failsInFlightAppendAfterResignation() {
     lead(3, 0);
     runtime.submit(
         3,
@@ -456,7 +459,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void ignoresALoadThatANewerEpochOvertook() {
+  void discardsLoadSupersededByNewerEpoch() {
     runtime.onLeading(3, 0);
     drain();
     Runnable slow = loads.poll();
@@ -469,11 +472,11 @@ class ShardRuntimeTest {
     assertNull(loads.poll(), "an older epoch is ignored");
     assertEquals(2, made.size());
     assertEquals(List.of("loaded"), made.get(0).events);
-    assertEquals(List.of(), made.get(1).events, "the overtaken load was thrown away");
+    assertEquals(List.of(), made.get(1).events, "the superseded load was discarded");
   }
 
   @Test
-  void triesAgainToReadALogThatCannotBeRead() {
+  void retriesFailedLoadWithExponentialBackoff() {
     log.readError = ErrorCode.KAFKA_STORAGE_ERROR;
     lead(3, 0);
     awaitNextLoad(1000);
@@ -487,7 +490,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void leavesALogThatCannotBeReadToTheNextLeader() {
+  void stopsRetryingLoadAfterResignation() {
     log.readError = ErrorCode.KAFKA_STORAGE_ERROR;
     lead(3, 0);
     runtime.onResigned(3, 1);
@@ -508,14 +511,15 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void wakesShardsWhenTheyWantToBeWoken() {
+  void firesShardTimerOnMonotonicClock() {
     lead(3, 0);
     runtime.submit(
         3, (shard, nowMs, out) -> shard.wakeAtMs = nowMs + 50, error -> heard.add("refused"));
     drain();
     clock.jumpWallClockMs(3_600_000);
     drain();
-    assertEquals(List.of("loaded"), made.get(0).events, "a jump of the clock wakes nobody");
+    assertEquals(
+        List.of("loaded"), made.get(0).events, "a wall clock jump does not fire the timer");
     clock.jumpWallClockMs(-3_600_000);
     clock.advanceMs(50);
     drain();
@@ -523,7 +527,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void nothingIsOverForAClockThatWasWrong() {
+  void reloadsShardInsteadOfFiringTimerAfterClockJump() {
     lead(3, 0);
     runtime.submit(
         3, (shard, nowMs, out) -> shard.wakeAtMs = nowMs + 50, error -> heard.add("refused"));
@@ -532,7 +536,7 @@ class ShardRuntimeTest {
     clock.advanceMs(50);
     drain();
     assertEquals(List.of("loaded", "unloaded"), made.get(0).events);
-    assertNull(loads.peek(), "not before the log has what was on its way");
+    assertNull(loads.peek(), "the reload waits for in-flight appends");
 
     log.settling.get(0).accept(ErrorCode.NONE);
     drain();
@@ -548,7 +552,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void whoLeadsNoMoreWritesNoMore() {
+  void unloadedShardCannotAppend() {
     lead(3, 0);
     runtime.submit(
         3,
@@ -570,7 +574,7 @@ class ShardRuntimeTest {
   }
 
   @Test
-  void looksAtEveryLoadedShard() {
+  void forEachVisitsEveryLoadedShard() {
     lead(1, 0);
     lead(2, 0);
     runtime.forEach((shard, nowMs, out) -> heard.add("seen"), error -> heard.add(error.name()));

@@ -11,9 +11,11 @@ import org.junit.jupiter.api.Test;
 
 class OffsetRunsTest {
 
-  /** Random changes, beside a map that has every offset by itself. */
+  /**
+   * Applies random changes and compares the result with a map that stores each offset separately.
+   */
   @Test
-  void holdsWhatAMapOfOffsetsHoldsInAsFewRanges() {
+  void matchesPerOffsetMapWithMinimalRanges() {
     for (int seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
       OffsetRuns<Integer> runs = new OffsetRuns<>();

@@ -1,13 +1,16 @@
 package io.castellan.server.kafka.share;
 
-/** A way to leave out, on purpose, something that keeps what is done with from coming again. */
+/**
+ * A deliberate bug that breaks the delivery guarantees, used to verify that the simulation detects
+ * it.
+ */
 public enum ShareMutation {
-  /** Everything is as it should be. */
+  /** No bug is injected. */
   NONE,
-  /** Members are told that an acknowledgement counts although it was lost on its way. */
+  /** An acknowledgement succeeds although its state write was lost. */
   TELLS_BEFORE_IT_STANDS,
-  /** Locks end a little before members are told that they do. */
+  /** Acquisition locks expire earlier than members were promised. */
   TAKES_BACK_TOO_EARLY,
-  /** A coordinator that takes over reads snapshots, and not what has changed since. */
+  /** A new share coordinator replays only snapshots and ignores updates. */
   PASSES_OVER_UPDATES
 }

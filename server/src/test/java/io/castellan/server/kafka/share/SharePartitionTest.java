@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Told as it goes between members, a partition's leader and the coordinator of the state. */
+/** Tests the interaction between members, the partition leader and the share coordinator. */
 class SharePartitionTest {
   private static final int LOCK_MS = 1_000;
   private static final byte ACCEPT = 1;
@@ -60,14 +60,14 @@ class SharePartitionTest {
   }
 
   @Test
-  void batchesAreHandedOutWholeUnlessRecordsAreCounted() {
+  void acquiresWholeBatchesUnlessRecordLimitIsStrict() {
     assertEquals(List.of(records(0, 9, 1), records(10, 19, 1)), acquire("a", 12, false));
     assertEquals(List.of(records(20, 22, 1)), acquire("b", 3, true));
     assertEquals(List.of(records(23, 29, 1)), acquire("c", 500, true));
   }
 
   @Test
-  void anAcknowledgementCountsOnceItIsWritten() {
+  void acknowledgementTakesEffectOnceWritten() {
     acquire("a", 10, true);
     say("a", 0, 9, ACCEPT);
     assertEquals(List.of(), told);
@@ -83,7 +83,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void whatCannotBeWrittenIsStillWithItsMember() {
+  void memberKeepsRecordsWhenStateWriteFails() {
     acquire("a", 10, true);
     say("a", 0, 9, ACCEPT);
     partition.onWritten(ErrorCode.UNKNOWN_SERVER_ERROR, nowMs);
@@ -96,7 +96,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void aWriteThatFailsForTheMomentIsTriedAgain() {
+  void retriesStateWriteAfterTransientError() {
     acquire("a", 10, true);
     say("a", 0, 9, ACCEPT);
     assertFalse(partition.onWritten(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, nowMs));
@@ -109,7 +109,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void nobodySpeaksOfWhatHeDoesNotHave() {
+  void rejectsAcknowledgementOfRecordsNotAcquiredByMember() {
     acquire("a", 5, true);
     acquire("b", 5, true);
     say("a", 0, 9, ACCEPT);
@@ -122,7 +122,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void whenTheLockEndsOthersGetTheRecords() {
+  void redeliversRecordsAfterLockExpires() {
     acquire("a", 10, true);
     nowMs += LOCK_MS;
     partition.onTime(nowMs);
@@ -134,7 +134,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void aMemberMayAskForMoreTime() {
+  void renewExtendsAcquisitionLock() {
     acquire("a", 10, true);
     nowMs += LOCK_MS - 1;
     say("a", 0, 9, RENEW);
@@ -146,7 +146,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void eachRecordOfARangeMayFareDifferently() {
+  void appliesPerOffsetAcknowledgeTypes() {
     acquire("a", 4, true);
     say("a", 0, 3, ACCEPT, RELEASE, (byte) 3, ACCEPT);
     partition.onWritten(ErrorCode.NONE, nowMs);
@@ -156,7 +156,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void whatIsHandedOutTooOftenIsHandedOutAloneAndThenNeverAgain() {
+  void shrinksRedeliveredBatchesAndArchivesAtDeliveryLimit() {
     List<List<AcquiredRecords>> all = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       List<AcquiredRecords> acquired = acquire("a", 10, true);
@@ -179,14 +179,15 @@ class SharePartitionTest {
   }
 
   @Test
-  void whatIsGivenUpIsKeptFirstAndAgainByTheNextLeader() {
+  void deadLettersRejectedRecordsAndRepeatsAfterLeaderChange() {
     keepsDead = true;
     SharePartition leader = begin(new StoredState(1, 0, List.of()));
     List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
     leader.acquire(new AcquireWish("a", 10, 10, true), 0, log, nowMs);
     leader.acknowledge(
         "a", List.of(new Acknowledgement(0, 9, List.of((byte) 3))), told::add, nowMs);
-    assertEquals(List.of(), leader.takeGivenUp(), "not before it is in the log");
+    assertEquals(
+        List.of(), leader.takeGivenUp(), "no dead letters before the ARCHIVING state is persisted");
 
     GivenUp all = new GivenUp(0, 9, (short) 1, true);
     assertEquals(List.of(all), written(leader, nowMs).takeGivenUp());
@@ -203,7 +204,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void whatACompactionHasRemovedIsNotKept() {
+  void doesNotDeadLetterGaps() {
     keepsDead = true;
     SharePartition leader = begin(new StoredState(1, 0, List.of()));
     List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
@@ -215,7 +216,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void theNextLeaderGoesOnWhereTheLastOneWas() {
+  void newLeaderResumesFromPersistedState() {
     SharePartition next =
         begin(
             new StoredState(

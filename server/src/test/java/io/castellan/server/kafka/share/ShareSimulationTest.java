@@ -11,10 +11,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Share groups under seeds: leaders and coordinators are replaced at any moment, writes are lost,
- * repeated and late, locks end while members speak, members leave and come. No two members have the
- * same record, what is done with stays so, and every record is handed out until it is (the checks
- * stand in {@link ShareWorld}).
+ * Randomized simulation of share partitions. Leaders and coordinators fail over at any time, state
+ * writes are lost, repeated and delayed, locks expire during acknowledgements, and members come and
+ * go. {@link ShareWorld} checks that no record is held by two members and that completed records
+ * are not redelivered; every record must be delivered.
  */
 class ShareSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
@@ -25,7 +25,7 @@ class ShareSimulationTest {
     return LongStream.range(0, SEEDS);
   }
 
-  /** A member that has some records. */
+  /** A simulated member and its acquired records. */
   private static final class Member {
     final ShareWorld world;
     final String id;
@@ -59,7 +59,7 @@ class ShareSimulationTest {
       if (type == Acknowledgement.RENEW) {
         has.add(new AcquiredRecords(first, last, records.deliveryCount()));
       }
-      if (world.random.nextInt(8) != 0) { // else it forgets them
+      if (world.random.nextInt(8) != 0) { // otherwise the member never acknowledges them
         world.say(id, first, last, type, error -> {});
       }
     }
@@ -67,13 +67,13 @@ class ShareSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void everyRecordIsWithOneMemberAtATimeUntilItIsDoneWith(long seed) {
+  void eachRecordIsHeldByOneMemberAtATimeUntilComplete(long seed) {
     live(seed, ShareMutation.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void findsOutWhatIsLeftOut(ShareMutation mutation) {
+  void simulationDetectsInjectedBug(ShareMutation mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -98,9 +98,9 @@ class ShareSimulationTest {
       members.get(world.random.nextInt(MEMBERS)).step();
       world.step();
     }
-    assertTrue(world.isOver(), () -> "never ends: " + world);
+    assertTrue(world.isOver(), () -> "the partition was never fully consumed: " + world);
     assertTrue(
         world.deliveries.keySet().containsAll(world.log.records),
-        () -> "never handed out: " + world);
+        () -> "some records were never delivered: " + world);
   }
 }

@@ -14,9 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that a share group reads: its leader, which may be replaced at any time, the way to
- * the coordinator of the group's state, on which writes are lost, late or told of wrongly, and what
- * must hold all the while.
+ * Simulates one share partition and checks its invariants. The leader may change at any time, and
+ * state writes to the share coordinator are lost, delayed or reported as failed after succeeding.
  */
 final class ShareWorld {
   static final int LIMIT = 3;
@@ -24,7 +23,7 @@ final class ShareWorld {
   private static final int MAX_LOCKS = 40;
   private final ShareSettings settings;
 
-  /** On their way to the topic for dead letters. */
+  /** The records being written to the dead-letter topic. */
   private final List<GivenUp> dying = new ArrayList<>();
 
   final Random random;
@@ -32,7 +31,7 @@ final class ShareWorld {
   final SharedLog log;
   final StateWorld coordinator;
 
-  /** No more faults: whatever is under way ends well. */
+  /** Disables fault injection, so that everything in flight succeeds. */
   boolean calm;
 
   long nowMs = 1_000;
@@ -42,13 +41,13 @@ final class ShareWorld {
   private @Nullable SharePartition leader;
   private boolean loading;
 
-  /** Who has which record, as far as members were told. */
+  /** The holder of each acquired record, as seen by the members. */
   private final Map<Long, Holder> holders = new HashMap<>();
 
-  /** What some member has accepted or rejected, and was told that it counts. */
+  /** The offsets that a member has successfully accepted or rejected. */
   private final Set<Long> done = new HashSet<>();
 
-  /** How often each record was handed out. */
+  /** The delivery count of each offset. */
   final Map<Long, Integer> deliveries = new HashMap<>();
 
   private record Holder(String memberId, long untilMs) {}
@@ -71,12 +70,12 @@ final class ShareWorld {
     this.coordinator = new StateWorld(random, Set.of(key), mutation);
   }
 
-  /** The leader; null while it does not know yet what the last one has done. */
+  /** Returns the leader's share partition; null while its state is being read. */
   @Nullable SharePartition leader() {
     return leader;
   }
 
-  /** The group's coordinator asks again and again whether it may begin. */
+  /** Initializes the share partition, as the group coordinator does repeatedly. */
   private void begin() {
     coordinator.ask(
         (shard, now, out) ->
@@ -120,7 +119,7 @@ final class ShareWorld {
     }
   }
 
-  /** Another broker leads: it does not know who has what. */
+  /** Moves leadership to another broker, which loses all acquisitions. */
   private void replaceLeader() {
     SharePartition before = leader;
     leader = null;
@@ -133,7 +132,7 @@ final class ShareWorld {
     }
   }
 
-  /** Something happens that is not a member's doing. */
+  /** Runs one random event: an append, a state write, a clock advance or a leader change. */
   void step() {
     int what = random.nextInt(100);
     if (leader == null && !loading) {
@@ -168,7 +167,7 @@ final class ShareWorld {
     }
   }
 
-  /** One of the writes under way arrives, or not; or once more, long after its answer. */
+  /** Delivers or loses one in-flight state write. A delivered write may arrive again much later. */
   private void deliver() {
     if (sent.isEmpty()) {
       return;
@@ -196,12 +195,15 @@ final class ShareWorld {
     if (!one.isEcho && one.by.equals(leader)) {
       one.by.onWritten(error, nowMs);
       if (one.by.isFenced()) {
-        throw new AssertionError("fenced without another leader: " + error);
+        throw new AssertionError("Share partition was fenced without a leader change: " + error);
       }
     }
   }
 
-  /** A member gets records, none of which somebody else has or has finished. */
+  /**
+   * Acquires records for a member and checks that none is held by another member or already
+   * complete.
+   */
   List<AcquiredRecords> fetch(String memberId) {
     SharePartition current = leader;
     if (current == null || !current.hasRoom()) {
@@ -215,20 +217,23 @@ final class ShareWorld {
     long count = 0;
     for (AcquiredRecords range : acquired) {
       count += range.count();
-      check(range.deliveryCount() <= LIMIT, "handed out too often", range);
+      check(range.deliveryCount() <= LIMIT, "Record exceeded the delivery limit", range);
       for (long at = range.firstOffset(); at <= range.lastOffset(); at++) {
         Holder before = holders.put(at, new Holder(memberId, nowMs + LOCK_MS));
-        check(before == null || before.untilMs <= nowMs, "somebody has it", at);
-        check(!done.contains(at), "it was done with", at);
-        check(log.records.contains(at), "it is for nobody", at);
+        check(before == null || before.untilMs <= nowMs, "Record is still locked by a member", at);
+        check(!done.contains(at), "Completed record was delivered again", at);
+        check(log.records.contains(at), "Undeliverable offset was acquired", at);
         deliveries.merge(at, 1, Integer::sum);
       }
     }
-    check(!wish.exact() || count <= wish.maxRecords(), "more than exactly", count);
+    check(
+        !wish.exact() || count <= wish.maxRecords(),
+        "Acquired more records than the strict limit",
+        count);
     return acquired;
   }
 
-  /** A member says the same of a range of records. */
+  /** Acknowledges a range of records with a single type. */
   void say(String memberId, long first, long last, byte type, Consumer<ErrorCode> answer) {
     SharePartition current = leader;
     if (current == null) {
@@ -254,7 +259,7 @@ final class ShareWorld {
         nowMs);
   }
 
-  /** A member is gone. */
+  /** Releases the records of a member that leaves. */
   void leave(String memberId) {
     holders.values().removeIf(holder -> holder.memberId.equals(memberId));
     SharePartition current = leader;
@@ -263,13 +268,13 @@ final class ShareWorld {
     }
   }
 
-  private static void check(boolean holds, String what, Object of) {
+  private static void check(boolean holds, String message, Object of) {
     if (!holds) {
-      throw new AssertionError(what + ": " + of);
+      throw new AssertionError(message + ": " + of);
     }
   }
 
-  /** Whether the group is done with the whole log, for the coordinator too. */
+  /** Returns whether the whole log is consumed and all state is persisted. */
   boolean isOver() {
     SharePartition current = leader;
     return current != null && current.startOffset() == log.end && current.isIdle();

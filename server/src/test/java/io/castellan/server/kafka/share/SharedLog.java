@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** A partition's log as a share group reads it: batches, some for nobody, some compacted away. */
+/** A simulated partition log with data batches, undeliverable batches and compaction gaps. */
 final class SharedLog {
   private final Random random;
   private final List<FetchedBatch> batches = new ArrayList<>();
 
-  /** The offsets that somebody is to get. */
+  /** The offsets that must be delivered. */
   final Set<Long> records = new HashSet<>();
 
   long end;
@@ -23,7 +23,7 @@ final class SharedLog {
   void append() {
     int luck = random.nextInt(10);
     if (luck == 0) {
-      end += 1 + random.nextInt(3); // nothing is left of them
+      end += 1 + random.nextInt(3); // a compaction gap
     }
     long last = luck == 1 ? end : end + random.nextInt(12);
     boolean skipped = luck == 1 || luck == 2;
@@ -34,7 +34,7 @@ final class SharedLog {
     end = last + 1;
   }
 
-  /** What a read from an offset on finds: whole batches, not all there are. */
+  /** Returns a few whole batches, starting with the one that contains the offset. */
   List<FetchedBatch> read(long offset) {
     List<FetchedBatch> found = new ArrayList<>();
     int limit = 1 + random.nextInt(4);

@@ -18,7 +18,7 @@ class DeadLetterBatchTest {
   private static final int VALUE_BYTES = 600_000;
 
   @Test
-  void aSmallBatchOfLargeRecordsIsCopiedAFewAtATime(@TempDir Path directory) throws Exception {
+  void copiesHighlyCompressedLargeRecordsInChunks(@TempDir Path directory) throws Exception {
     try (LedPartitions partitions = new LedPartitions(directory)) {
       PartitionProxy partition = partitions.lead(0, 1);
       ByteBuf bomb = Unpooled.directBuffer();
@@ -35,7 +35,7 @@ class DeadLetterBatchTest {
         assertEquals(next + 2, batch.read(partition.view(), next));
         ByteBuf out = Unpooled.buffer();
         assertEquals(next + 2, batch.write(out, next, next + 2, 1000));
-        assertTrue(out.readableBytes() > 2 * VALUE_BYTES, "with their values");
+        assertTrue(out.readableBytes() > 2 * VALUE_BYTES, "the record values are copied");
       }
     }
   }

@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class DeadLetterTopicsTest {
-  /** Settings that somebody has written by hand, say. */
+  /** An invalid config can be written to ZooKeeper by hand, for example. */
   @Test
-  @SuppressWarnings("NullAway") // It does not get as far as what is missing here.
-  void aGroupGoesOnWhateverIsWrong() {
+  @SuppressWarnings("NullAway") // The code fails before it uses the null arguments.
+  void completesWriteWhenConfigLookupThrows() {
     DeadLetterTopics topics =
         new DeadLetterTopics(
             group -> {

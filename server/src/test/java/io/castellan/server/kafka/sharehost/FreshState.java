@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Has groups that have not begun, and keeps nothing. */
+/** A persister that reports every share partition as new and discards writes. */
 public class FreshState implements StateStore {
   @Override
   public void read(
@@ -26,16 +26,16 @@ public class FreshState implements StateStore {
   @Override
   public void initialize(
       ShareKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> answer) {
-    throw new AssertionError("not for a leader to do");
+    throw new AssertionError("A partition leader must not initialize share state");
   }
 
   @Override
   public void delete(ShareKey key, Consumer<ErrorCode> answer) {
-    throw new AssertionError("not for a leader to do");
+    throw new AssertionError("A partition leader must not delete share state");
   }
 
   @Override
   public void summary(ShareKey key, BiConsumer<ErrorCode, StateSummary> answer) {
-    throw new AssertionError("not for a leader to do");
+    throw new AssertionError("A partition leader must not read state summaries");
   }
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** A broker without a cluster that leads partitions of one topic. */
+/** A test fixture that leads partitions of one topic without a cluster. */
 public final class LedPartitions implements AutoCloseable {
   public static final Uuid TOPIC_ID = new Uuid(1, 2);
   private static final String TOPIC = "t";
@@ -36,7 +36,7 @@ public final class LedPartitions implements AutoCloseable {
   private final LogDirectories directories;
   private final Partitions partitions;
 
-  /** Keeps its logs in a directory. */
+  /** Creates the fixture with its logs in the directory. */
   public LedPartitions(Path dir) {
     this.dir = dir;
     this.directories = LogDirectories.open(List.of(dir));
@@ -50,7 +50,7 @@ public final class LedPartitions implements AutoCloseable {
     partitions.start();
   }
 
-  /** One lane. */
+  /** Returns a lane group with a single lane. */
   public static LaneGroup lanes(String name) {
     return new LaneGroup(name, 1, 1000, Clock.SYSTEM, (lane, broken) -> {});
   }
@@ -61,12 +61,12 @@ public final class LedPartitions implements AutoCloseable {
     directories.close();
   }
 
-  /** All that are led. */
+  /** Returns the table of hosted partitions. */
   public PartitionTable table() {
     return partitions.table();
   }
 
-  /** Where the first records of a partition lie. */
+  /** Returns the path of a partition's first log segment. */
   Path firstSegment(int partition) {
     return dir.resolve(TOPIC + "-" + partition).resolve("00000000000000000000.log");
   }
@@ -75,7 +75,7 @@ public final class LedPartitions implements AutoCloseable {
     return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
-  /** The broker is told that it leads a partition, of which there is no other replica. */
+  /** Makes this broker the leader and only replica of a partition. */
   public PartitionProxy lead(int partition, int epoch) throws Exception {
     List<Integer> self = List.of(BROKER);
     TopicPartition name = new TopicPartition(TOPIC, partition);

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a share group read a partition, and its leader goes through what leaders do. */
+/**
+ * Tests share fetches and acknowledgements across leader epoch changes, and the waking of delayed
+ * fetches.
+ */
 class ShareLeadersTest {
   private static final ShareKey KEY = new ShareKey("g", LedPartitions.TOPIC_ID, 0);
   private static final byte ACCEPT = 1;
@@ -83,7 +86,7 @@ class ShareLeadersTest {
         });
   }
 
-  /** How many records a member gets. */
+  /** Fetches for a member and returns the number of acquired records. */
   private long fetch(PartitionProxy partition, String memberId) throws Exception {
     return fetch(partition, memberId, new ShareWake(() -> {})).count();
   }
@@ -92,7 +95,8 @@ class ShareLeadersTest {
       throws Exception {
     ErrorCode outcome =
         say(partition, memberId, List.of(new Acknowledgement(offset, offset, List.of(what))));
-    say(partition, memberId, List.of()); // until the lane has done what follows from the answer
+    // waits until the lane has finished the follow-up work
+    say(partition, memberId, List.of());
     return outcome;
   }
 
@@ -104,24 +108,25 @@ class ShareLeadersTest {
   }
 
   @Test
-  void noTwoMembersHaveARecordWhenAnotherBrokerMayHaveLed() throws Exception {
+  void reloadsStateWhenLeaderEpochSkips() throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     LedPartitions.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
     broker.lead(0, 3);
 
-    assertEquals(1, fetch(partition, "a")); // what it had is not stored, and anybody's again
+    // acquisitions are not persisted, so the record is available again
+    assertEquals(1, fetch(partition, "a"));
     assertEquals(0, fetch(partition, "b"));
   }
 
   @Test
-  void membersKeepTheirRecordsWhenAFollowerStops() throws Exception {
+  void membersKeepAcquiredRecordsWhenFollowerStops() throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     LedPartitions.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
-    broker.lead(0, 2); // the leader's epoch rises with each change of the replicas in sync
+    broker.lead(0, 2); // the leader epoch rises when the controller changes the ISR
     assertEquals(0, fetch(partition, "b"));
     broker.lead(0, 3);
 
@@ -130,7 +135,7 @@ class ShareLeadersTest {
   }
 
   @Test
-  void aGroupThatCannotBeginForADamagedRecordIsToldSo() throws Exception {
+  void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
     reset = new Reset.Since(Duration.ofDays(100_000));
     PartitionProxy partition = broker.lead(0, 1);
     LedPartitions.append(partition);
@@ -145,9 +150,9 @@ class ShareLeadersTest {
     }
   }
 
-  /** He has found enough in other partitions. */
+  /** The first member may have been satisfied by other partitions. */
   @Test
-  void anotherIsWokenWhenTheFirstDoesNotComeForTheRecords() throws Exception {
+  void wakesNextWaiterWhenFirstDoesNotFetch() throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     LedPartitions.append(partition);
     assertEquals(1, fetch(partition, "a"));
@@ -163,7 +168,7 @@ class ShareLeadersTest {
   }
 
   @Test
-  void nobodyIsWokenForRecordsThatAreDoneWith() throws Exception {
+  void doesNotWakeWaitersForAcceptedRecords() throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     for (int i = 0; i < MAX_LOCKS + 20; i++) {
       LedPartitions.append(partition);
@@ -184,7 +189,8 @@ class ShareLeadersTest {
     for (int offset = 1; offset < MAX_LOCKS - 1; offset++) {
       say(partition, "a", offset, ACCEPT);
     }
-    assertEquals(0, woken.get()); // the first record is still under way, and no more may be
+    // the first record is still in flight, so the window is full
+    assertEquals(0, woken.get());
     say(partition, "a", MAX_LOCKS - 1, RELEASE);
     assertEquals(1, woken.get());
     say(partition, "a", 0, ACCEPT);

@@ -17,7 +17,7 @@ class ShareSessionBudgetTest {
   }
 
   @Test
-  void allSessionsShareOneBudget() {
+  void allSessionsShareOneMemoryBudget() {
     ShareSessions sessions = new ShareSessions(100, 6500);
     assertEquals(ErrorCode.NONE, sessions.begin("g", "a", partitions(0, 60), () -> {}).error());
     assertEquals(

@@ -15,7 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A group wants to begin with a partition whose state is of a later epoch. */
+/** Tests the initialization of a share partition whose stored state has a higher epoch. */
 class StateBeginningsTest {
   private static final TopicIdPartition PARTITION = new TopicIdPartition(new Uuid(1, 2), 0);
 
@@ -23,7 +23,7 @@ class StateBeginningsTest {
   private final List<Set<TopicIdPartition>> begun = new ArrayList<>();
   private int storedEpoch = 5;
 
-  /** Knows one state. */
+  /** A persister that holds the state of a single share partition. */
   private final class OneState extends FreshState {
     @Override
     public void initialize(
@@ -31,7 +31,7 @@ class StateBeginningsTest {
       if (stateEpoch < storedEpoch) {
         answer.accept(ErrorCode.FENCED_STATE_EPOCH);
       } else {
-        done.add("begun at " + stateEpoch);
+        done.add("initialized at epoch " + stateEpoch);
         answer.accept(ErrorCode.NONE);
       }
     }
@@ -56,15 +56,15 @@ class StateBeginningsTest {
   }
 
   @Test
-  void whatAnotherGroupOfTheNameHasLeftGoes() {
+  void replacesStateLeftByEarlierGroupWithSameId() {
     begin((group, answer) -> answer.accept(3));
 
-    assertEquals(List.of("deleted", "begun at 2"), done);
+    assertEquals(List.of("deleted", "initialized at epoch 2"), done);
     assertEquals(List.of(Set.of(PARTITION)), begun);
   }
 
   @Test
-  void whatTheGroupHasComeToByAnotherRequestStays() {
+  void keepsStateInitializedByLaterRequestOfSameGroup() {
     begin((group, answer) -> answer.accept(5));
 
     assertEquals(List.of(), done);
@@ -72,7 +72,7 @@ class StateBeginningsTest {
   }
 
   @Test
-  void whoDoesNotCoordinateTheGroupAnyMoreDeletesNothing() {
+  void formerCoordinatorDeletesNothing() {
     begin((group, answer) -> {});
 
     assertEquals(List.of(), done);

@@ -18,8 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever can be read of a damaged log of transactions must not end the coordinator: it would end
- * the next one, too.
+ * Tests loading a corrupt transaction log. Records that can be parsed must not crash the
+ * coordinator, because they would crash every successor too.
  */
 class DamagedRecordsTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;
@@ -29,7 +29,7 @@ class DamagedRecordsTest {
   private final List<TxnMarkers> sent = new ArrayList<>();
 
   @Test
-  void aCoordinatorLivesWithWhateverItCanRead() {
+  void coordinatorSurvivesCorruptTransactionRecords() {
     List<List<CoordinatorRecord>> logs = new ArrayList<>();
     for (int seed = 0; seed < 20; seed++) {
       logs.add(lived(seed));
@@ -45,7 +45,7 @@ class DamagedRecordsTest {
               ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), 1);
           read++;
         } catch (RuntimeException e) {
-          // passed over by the runtime
+          // the shard runtime skips unreadable records
         }
       }
       try {
@@ -70,7 +70,7 @@ class DamagedRecordsTest {
     return world.records();
   }
 
-  /** Everybody asks what can be asked, markers come back, and time passes. */
+  /** Sends every kind of request and acknowledges all markers while time advances. */
   private void live(TxnShard shard) {
     sent.clear();
     ArrayDeque<Effects> open = new ArrayDeque<>();

@@ -6,15 +6,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A partition as producers, coordinators and readers of what is committed see it. */
+/**
+ * A simulated data partition that tracks producer epochs, markers and what read_committed consumers
+ * see.
+ */
 final class DataPartition {
 
-  /** Follows what comes into its log. */
+  /** Observes the appends to the partition. */
   interface Follower {
-    /** A value, in the transaction of a producer. */
+    /** Called when a transactional value is appended. */
     void onWritten(long producerId, short epoch, String value);
 
-    /** The end of a producer's transaction. */
+    /** Called when a transaction marker is appended. */
     void onEnded(long producerId, boolean committed);
   }
 
@@ -32,7 +35,7 @@ final class DataPartition {
     this.follower = follower;
   }
 
-  /** Whether it is taken. */
+  /** Appends a transactional value; returns false if the producer is fenced. */
   boolean write(long producerId, short epoch, String value) {
     Producer producer = producers.computeIfAbsent(producerId, id -> new Producer());
     if (epoch < producer.epoch) {
@@ -55,7 +58,8 @@ final class DataPartition {
       return MarkerOutcome.REPLACED;
     }
     if (marker.raising() && marker.epoch() == producer.epoch && !producer.open.isEmpty()) {
-      return MarkerOutcome.DONE; // KIP-1228: what is open is the next transaction
+      // KIP-1228: the open records belong to the next transaction
+      return MarkerOutcome.DONE;
     }
     producer.epoch = marker.epoch();
     producer.coordinatorEpoch = marker.coordinatorEpoch();
@@ -69,12 +73,12 @@ final class DataPartition {
     return MarkerOutcome.DONE;
   }
 
-  /** What readers get, in order. */
+  /** Returns the committed values, in order. */
   List<String> committed() {
     return committed;
   }
 
-  /** Whether some transaction keeps readers waiting. */
+  /** Returns whether an open transaction is blocking read_committed consumers. */
   boolean isHeldUp() {
     return producers.values().stream().anyMatch(producer -> !producer.open.isEmpty());
   }

@@ -15,7 +15,7 @@ class ProducerIdsTest {
   private final List<@Nullable Long> handedOut = new ArrayList<>();
 
   @Test
-  void handsOutEveryIdOfItsBlocksOnceAndInOrder() {
+  void allocatesEachIdOnceInOrderAndPrefetchesNextBlock() {
     ids.next(handedOut::add);
     asked.remove().accept(new ProducerIdBlock(5000, 5999));
     for (int i = 1; i < 900; i++) {
@@ -27,7 +27,7 @@ class ProducerIdsTest {
     }
     assertEquals(1000, handedOut.size());
     ids.next(handedOut::add);
-    assertEquals(1000, handedOut.size(), "nothing is handed out that was not reserved");
+    assertEquals(1000, handedOut.size(), "no id is allocated before its block is reserved");
 
     asked.remove().accept(new ProducerIdBlock(7000, 7999));
 
@@ -39,7 +39,7 @@ class ProducerIdsTest {
   }
 
   @Test
-  void tellsThoseWhoWaitThatThereIsNoBlockAndAsksAgainForTheNext() {
+  void failsWaitingRequestsWithoutBlockAndRetriesOnNextRequest() {
     ids.next(handedOut::add);
     ids.next(handedOut::add);
     assertEquals(1, asked.size());

@@ -11,11 +11,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * A producer that does what clients do: takes an epoch, adds partitions, writes, ends, and repeats
- * what it gets no answer to. Another one may take its id away at any moment.
+ * A simulated transactional producer. It initializes, adds partitions, writes, ends transactions,
+ * and retries requests that get no response. Another producer may fence it at any time.
  *
- * <p>In the second version of transactions partitions are added as it writes to them, and it goes
- * on with the epoch that comes with an end (KIP-890).
+ * <p>With transaction V2, partitions are added as it writes to them, and it continues with the
+ * epoch returned by EndTxn (KIP-890).
  */
 final class SimulatedProducer {
   private enum Phase {
@@ -27,7 +27,7 @@ final class SimulatedProducer {
     FENCED
   }
 
-  /** What became of a transaction, as its producer knows it. */
+  /** The outcome of a transaction as known to its producer. */
   enum Fate {
     COMMITTED,
     ABORTED,
@@ -45,16 +45,16 @@ final class SimulatedProducer {
   private int count;
   private boolean committing;
 
-  /** To how many of the chosen partitions it may write, in the second version. */
+  /** The number of chosen partitions already added to the transaction, with transaction V2. */
   private int added;
 
   private String value = "";
   private List<TopicPartition> chosen = List.of();
 
-  /** By value, where it was written. */
+  /** The partitions to which each value was written. */
   final Map<String, List<TopicPartition>> written = new HashMap<>();
 
-  /** By value. */
+  /** The outcome of each value's transaction. */
   final Map<String, Fate> fates = new HashMap<>();
 
   SimulatedProducer(TxnWorld world, String id, String name, boolean second) {
@@ -69,12 +69,12 @@ final class SimulatedProducer {
     return phase == Phase.FENCED;
   }
 
-  /** Nothing is open from its point of view. */
+  /** Returns whether the producer considers no transaction open. */
   boolean isBetweenTransactions() {
     return phase == Phase.READY || phase == Phase.FENCED;
   }
 
-  /** Do the next thing, or give up waiting for the last and do that again. */
+  /** Takes the next step, or occasionally times out and retries the last request. */
   void step() {
     if (waiting && world.random.nextInt(20) > 0) {
       return;
@@ -97,7 +97,7 @@ final class SimulatedProducer {
 
   @Override
   public String toString() {
-    return name + " " + phase + (waiting ? " waits" : "");
+    return name + " " + phase + (waiting ? " (awaiting response)" : "");
   }
 
   private void init(long spare) {
@@ -134,7 +134,7 @@ final class SimulatedProducer {
     added = 0;
     phase = second ? Phase.WRITING : Phase.ADDING;
     if (second && world.random.nextInt(10) == 0) {
-      committing = false; // before anything of it is under way
+      committing = false; // abort before any partition is added
       phase = Phase.ENDING;
     }
   }
@@ -188,7 +188,7 @@ final class SimulatedProducer {
             }));
   }
 
-  /** An answer that counts only while it is waited for. */
+  /** Wraps a callback so that it ignores responses to superseded requests. */
   private <T> Consumer<T> once(Consumer<T> answer) {
     int number = ++requests;
     waiting = true;
@@ -200,7 +200,7 @@ final class SimulatedProducer {
     };
   }
 
-  /** In the second version a request may come late, when its producer has long repeated it. */
+  /** Sends a request. With transaction V2 it may be delayed until long after its retry. */
   private void send(TxnWorld.Request request) {
     if (second) {
       world.askLate(request);
@@ -209,7 +209,9 @@ final class SimulatedProducer {
     }
   }
 
-  /** Whether a request was carried out; otherwise it is repeated, unless the producer is fenced. */
+  /**
+   * Returns whether a request succeeded. Otherwise it is retried, unless the producer is fenced.
+   */
   private boolean isDone(ErrorCode error) {
     switch (error) {
       case NONE -> {
@@ -217,7 +219,7 @@ final class SimulatedProducer {
       }
       case PRODUCER_FENCED, INVALID_PRODUCER_ID_MAPPING, INVALID_TXN_STATE -> phase = Phase.FENCED;
       case CONCURRENT_TRANSACTIONS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR -> {}
-      default -> throw new AssertionError(name + " is told " + error);
+      default -> throw new AssertionError(name + " received unexpected error " + error);
     }
     return false;
   }

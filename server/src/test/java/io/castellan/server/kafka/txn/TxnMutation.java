@@ -1,13 +1,16 @@
 package io.castellan.server.kafka.txn;
 
-/** A way to leave out, on purpose, something that keeps transactions whole. */
+/**
+ * A deliberate bug that breaks transaction atomicity, used to verify that the simulation detects
+ * it.
+ */
 enum TxnMutation {
-  /** Everything is as it should be. */
+  /** No bug is injected. */
   NONE,
-  /** Producers are answered, and partitions get markers, before the log has what was decided. */
+  /** Responses and markers are sent before the coordinator's record is committed. */
   TELLS_BEFORE_IT_STANDS,
-  /** Partitions believe coordinators that were replaced. */
+  /** Partitions accept markers from fenced coordinators. */
   BELIEVES_REPLACED_COORDINATORS,
-  /** A coordinator hears only of the last partition that a transaction is about to write to. */
+  /** Only the last partition of a transaction is added at the coordinator. */
   FORGETS_PARTITIONS
 }

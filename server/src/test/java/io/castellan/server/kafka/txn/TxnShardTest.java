@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Who gets which epoch, and how long a transactional id and its transactions last. */
+/** Tests producer epochs, transaction timeouts and transactional id expiration. */
 class TxnShardTest {
   private static final TopicPartition T0 = new TopicPartition("t", 0);
   private static final TxnSettings SETTINGS = new TxnSettings(1_000, 50_000, 10_000);
@@ -32,7 +32,7 @@ class TxnShardTest {
   private final List<TxnMarkers> sent = new ArrayList<>();
   private TxnShard shard = new TxnShard(SETTINGS, sent::add, () -> true);
 
-  /** As the log has it. */
+  /** The last record appended to the log. */
   private @Nullable CoordinatorRecord last;
 
   private long nowMs = 1_000_000;
@@ -48,7 +48,9 @@ class TxnShardTest {
     }
   }
 
-  /** As the handler does it: with a new producer id when one is wanted. */
+  /**
+   * Sends InitProducerId as the handler does, retrying with a spare producer id if one is needed.
+   */
   private String init(long producerId, int epoch) {
     InitRequest request = new InitRequest("x", 3_000, producerId, (short) epoch, -1);
     EpochGrant result = init(request);
@@ -85,7 +87,7 @@ class TxnShardTest {
     return Objects.requireNonNull(told.get());
   }
 
-  /** In the second version of transactions. */
+  /** Sends a transaction V2 EndTxn request. */
   private String end(long producerId, int epoch, boolean committed) {
     EndRequest request =
         new EndRequest(new TxnProducer("x", producerId, (short) epoch), committed, true);
@@ -124,26 +126,26 @@ class TxnShardTest {
   }
 
   @Test
-  void aProducerGoesOnUnlessAnotherHasTakenItsPlace() {
+  void producerCanBumpItsEpochUnlessFenced() {
     assertEquals("70 0", init(-1, NONE));
     assertEquals("70 1", init(70, 0));
-    assertEquals("70 1", init(70, 0), "the same request again");
-    assertEquals("70 2", init(-1, NONE), "another one");
+    assertEquals("70 1", init(70, 0), "a retry returns the same epoch");
+    assertEquals("70 2", init(-1, NONE), "a new producer gets the next epoch");
     assertEquals("PRODUCER_FENCED", init(70, 1));
     assertEquals("PRODUCER_FENCED", init(71, 2));
   }
 
   @Test
-  void aProducerIdWhoseEpochsAreUsedUpIsReplaced() {
+  void rotatesProducerIdWhenEpochIsExhausted() {
     store(Transaction.none("x", 9, (short) 32_765, 3_000, nowMs));
     assertEquals("9 32766", init(-1, NONE));
     assertEquals("70 0", init(9, 32_766));
-    assertEquals("70 0", init(9, 32_766), "the same request again");
+    assertEquals("70 0", init(9, 32_766), "a retry returns the same producer id");
     assertEquals(ErrorCode.INVALID_PRODUCER_ID_MAPPING, begin(9, 32_766));
   }
 
   @Test
-  void theLastEpochOfAllIsForFencing() {
+  void reservesMaximumEpochForFencing() {
     store(Transaction.none("x", 9, (short) 32_766, 3_000, nowMs));
     assertEquals(ErrorCode.NONE, begin(9, 32_766));
     pass(5_000);
@@ -153,7 +155,7 @@ class TxnShardTest {
   }
 
   @Test
-  void aTransactionThatIsOpenForTooLongIsAbortedAndItsProducerFenced() {
+  void abortsTimedOutTransactionAndFencesProducer() {
     assertEquals("70 0", init(-1, NONE));
     assertEquals(ErrorCode.NONE, begin(70, 0));
     pass(2_900);
@@ -166,7 +168,7 @@ class TxnShardTest {
   }
 
   @Test
-  void anIdThatNobodyUsesIsForgotten() {
+  void expiresUnusedTransactionalId() {
     assertEquals("70 0", init(-1, NONE));
     pass(49_000);
     assertEquals(70, Objects.requireNonNull(shard.transaction("x")).producerId());
@@ -176,51 +178,53 @@ class TxnShardTest {
   }
 
   @Test
-  void anExpiredIdIsLogged() {
+  void logsExpiredTransactionalIds() {
     try (CapturedLog log = new CapturedLog(TxnUpkeep.class)) {
       assertEquals("70 0", init(-1, NONE));
       pass(60_000);
       assertEquals(
           List.of(
-              "Deleted transactional ids that were unused for transactional.id.expiration.ms count=1 expirationMs=50000 ids=[x]"),
+              "Deleted transactional ids that were unused for transactional.id.expiration.ms"
+                  + " count=1 expirationMs=50000 ids=[x]"),
           log.lines());
     }
   }
 
   @Test
-  void everyEndGivesTheNextEpochAndSaysSoAgain() {
+  void endTxnBumpsEpochAndRetriesReturnSameResult() {
     assertEquals("70 0", init(-1, NONE));
     assertEquals(ErrorCode.NONE, begin(70, 0, true));
     assertEquals("70 1", end(70, 0, true));
-    assertEquals(1, sent.get(0).epoch(), "nothing late gets in behind the marker");
-    assertEquals("70 1", end(70, 0, true), "again, while the partitions are told");
-    assertEquals("INVALID_TXN_STATE", end(70, 0, false), "it is committed");
+    assertEquals(1, sent.get(0).epoch(), "the marker carries the bumped epoch");
+    assertEquals("70 1", end(70, 0, true), "retry while the markers are being written");
+    assertEquals("INVALID_TXN_STATE", end(70, 0, false), "cannot abort a committed transaction");
     writeMarkers();
-    assertEquals("70 1", end(70, 0, true), "again, when they have been told");
+    assertEquals("70 1", end(70, 0, true), "retry after the markers are written");
     moveCoordinator();
-    assertEquals("70 1", end(70, 0, true), "again, at another coordinator");
+    assertEquals("70 1", end(70, 0, true), "retry at a new coordinator");
     assertEquals(ErrorCode.PRODUCER_FENCED, begin(70, 0, true));
     assertEquals(ErrorCode.NONE, begin(70, 1, true));
     assertEquals("70 2", end(70, 1, false));
     writeMarkers();
-    assertEquals("70 3", end(70, 2, false), "whatever of it may be under way");
-    assertEquals("INVALID_TXN_STATE", end(70, 3, true), "there is nothing to be committed");
+    assertEquals("70 3", end(70, 2, false), "an abort without an open transaction bumps the epoch");
+    assertEquals(
+        "INVALID_TXN_STATE", end(70, 3, true), "cannot commit without an open transaction");
     assertEquals("70 4", init(70, 3));
   }
 
   @Test
-  void aFencedProducerIsNeverGivenWhatItsSuccessorHas() {
+  void fencedProducerNeverReceivesSuccessorEpoch() {
     assertEquals("70 0", init(-1, NONE));
     assertEquals(ErrorCode.NONE, begin(70, 0, true));
     pass(5_000);
-    assertEquals("PRODUCER_FENCED", end(70, 0, false), "its transaction was open for too long");
+    assertEquals("PRODUCER_FENCED", end(70, 0, false), "the transaction timed out");
     writeMarkers();
     assertEquals("PRODUCER_FENCED", end(70, 0, false));
     moveCoordinator();
     assertEquals("PRODUCER_FENCED", end(70, 0, false));
 
     assertEquals("70 3", init(-1, NONE));
-    assertEquals("70 4", init(-1, NONE), "a successor, which keeps its epoch");
+    assertEquals("70 4", init(-1, NONE), "a successor that uses transaction V1");
     assertEquals(ErrorCode.NONE, begin(70, 4));
     assertEquals(
         "70 4", text(end(new EndRequest(new TxnProducer("x", 70, (short) 4), true, false))));
@@ -230,14 +234,14 @@ class TxnShardTest {
   }
 
   @Test
-  void theEndOfTheLastEpochGivesANewProducerId() {
+  void endTxnAtMaximumEpochRotatesProducerId() {
     store(Transaction.none("x", 9, Transaction.LAST_EPOCH, 3_000, nowMs));
     assertEquals(ErrorCode.NONE, begin(9, Transaction.LAST_EPOCH, true));
     assertEquals("70 0", end(9, Transaction.LAST_EPOCH, true));
     assertEquals(9, sent.get(0).producerId());
     assertEquals(Short.MAX_VALUE, sent.get(0).epoch());
     moveCoordinator();
-    assertEquals("70 0", end(9, Transaction.LAST_EPOCH, true), "again, at another coordinator");
+    assertEquals("70 0", end(9, Transaction.LAST_EPOCH, true), "retry at a new coordinator");
     writeMarkers();
     assertEquals("70 0", end(9, Transaction.LAST_EPOCH, true));
     moveCoordinator();
@@ -247,7 +251,7 @@ class TxnShardTest {
   }
 
   @Test
-  void aTransactionOfTheLastEpochCanBeAbortedOverItsProducersHead() {
+  void coordinatorCanAbortTransactionAtMaximumEpoch() {
     store(Transaction.none("x", 9, Transaction.LAST_EPOCH, 3_000, nowMs));
     assertEquals(ErrorCode.NONE, begin(9, Transaction.LAST_EPOCH, true));
     pass(5_000);
@@ -260,7 +264,7 @@ class TxnShardTest {
   }
 
   @Test
-  void aRecordThatCannotBeReadForgetsNoTransaction() {
+  void unreadableRecordDoesNotDeleteTransaction() {
     assertEquals("70 0", init(-1, NONE));
     assertEquals(ErrorCode.NONE, begin(70, 0));
     CoordinatorRecord known = Objects.requireNonNull(last);
@@ -272,7 +276,7 @@ class TxnShardTest {
   }
 
   @Test
-  void aTransactionMayHaveTenThousandPartitions() {
+  void commitsTransactionWithTenThousandPartitions() {
     assertEquals("70 0", init(-1, NONE));
     Set<TopicPartition> all = new HashSet<>();
     for (int i = 0; i < 10_000; i++) {
@@ -286,10 +290,11 @@ class TxnShardTest {
     assertEquals(List.of(ErrorCode.NONE), told);
     assertEquals(ErrorCode.NONE, end(new EndRequest(producer, true, false)).error());
     int size = Objects.requireNonNull(Objects.requireNonNull(last).value()).length;
-    assertTrue(size < 100_000, "bytes of its record: " + size);
+    assertTrue(size < 100_000, "record size in bytes: " + size);
 
     moveCoordinator();
-    assertEquals(all, sent.get(0).partitions(), "who takes over tells all of them");
+    assertEquals(
+        all, sent.get(0).partitions(), "the new coordinator sends markers to all partitions");
     Map<TopicPartition, MarkerOutcome> outcomes = new HashMap<>();
     all.forEach(
         partition ->
@@ -299,7 +304,7 @@ class TxnShardTest {
     shard.onMarkers(sent.remove(0), outcomes, nowMs, some);
     carryOut(some);
     pass(100);
-    assertEquals(10, sent.get(0).partitions().size(), "only those that did not answer");
+    assertEquals(10, sent.get(0).partitions().size(), "only the failed partitions are retried");
     outcomes.replaceAll((partition, outcome) -> MarkerOutcome.DONE);
     Effects rest = new Effects();
     shard.onMarkers(sent.remove(0), outcomes, nowMs, rest);

@@ -15,10 +15,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Transactions under seeds: coordinators are replaced between any two appends, appends fail or only
- * seem to, requests and answers are lost, repeated and late, producers are fenced and come to the
- * end of their epochs, transactions time out. Producers of both versions of transactions follow one
- * another.
+ * Randomized simulation of transactions. The coordinator fails over between any two appends,
+ * appends fail or time out after succeeding, and requests and responses are lost, repeated and
+ * delayed. Producers are fenced or exhaust their epochs, transactions time out, and V1 and V2
+ * producers succeed one another.
  */
 class TxnSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
@@ -31,13 +31,13 @@ class TxnSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void everyTransactionIsWhollyVisibleOrNotAtAll(long seed) {
+  void everyTransactionIsAtomic(long seed) {
     live(seed, TxnMutation.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void findsOutWhatIsLeftOut(TxnMutation mutation) {
+  void simulationDetectsInjectedBug(TxnMutation mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -54,7 +54,7 @@ class TxnSimulationTest {
     List<SimulatedProducer> live = new ArrayList<>();
     for (int step = 0; step < STEPS; step++) {
       if (live.size() < IDS || world.random.nextInt(200) == 0) {
-        // Whoever had the id does not know yet that it is a zombie.
+        // The previous producer with this id does not know yet that it is a zombie.
         int number = all.size();
         SimulatedProducer next =
             new SimulatedProducer(
@@ -71,7 +71,7 @@ class TxnSimulationTest {
       live.forEach(SimulatedProducer::step);
       world.step();
     }
-    assertTrue(isOver(world, live), () -> "never ends: " + world + live);
+    assertTrue(isOver(world, live), () -> "transactions did not complete: " + world + live);
     world.partitions.forEach(
         (name, partition) -> assertFalse(partition.isHeldUp(), name::toString));
     world.checkOffsets();
@@ -81,14 +81,14 @@ class TxnSimulationTest {
         committed += check(world, producer, value);
       }
     }
-    assertTrue(committed > 0, "nothing was committed");
+    assertTrue(committed > 0, "no transaction was committed");
   }
 
   private static boolean isOver(TxnWorld world, List<SimulatedProducer> live) {
     return world.isQuiet() && live.stream().allMatch(SimulatedProducer::isBetweenTransactions);
   }
 
-  /** Returns 1 for a transaction that readers see. */
+  /** Checks that a transaction is atomic; returns 1 if it is visible to consumers, otherwise 0. */
   private static int check(TxnWorld world, SimulatedProducer producer, String value) {
     var written = producer.written.get(value);
     var visible =

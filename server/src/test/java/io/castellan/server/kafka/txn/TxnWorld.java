@@ -22,9 +22,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A coordinator whose broker may be replaced between any two appends, its log, and partitions that
- * get data and markers; in whatever order a seed brings. What is lost, fails or comes twice is
- * decided here. One of the partitions holds offsets of groups, with a coordinator of its own.
+ * Simulates a transaction coordinator with its log and the partitions that receive data and
+ * markers. A seed determines the order of events and the injected faults, including failovers
+ * between any two appends. One partition holds group offsets and has its own coordinator.
  */
 final class TxnWorld {
   private static final TopicPartition OFFSETS = new TopicPartition("__consumer_offsets", 0);
@@ -36,16 +36,16 @@ final class TxnWorld {
   final Map<TopicPartition, DataPartition> partitions = new TreeMap<>();
   long nowMs = 1_000_000;
 
-  /** No more faults: whatever is under way ends well. */
+  /** Disables fault injection, so that everything in flight succeeds. */
   boolean calm;
 
-  /** What compaction leaves of it: the last record of every id. */
+  /** The compacted log: the last record of each transactional id. */
   private final Map<String, CoordinatorRecord> log = new TreeMap<>();
 
   private final ArrayDeque<Effects.Append> appends = new ArrayDeque<>();
   private final List<TxnMarkers> markers = new ArrayList<>();
 
-  /** Ids of which the log says more than the coordinator was told. */
+  /** The ids for which the log has a record whose append was reported as failed. */
   private final Set<String> untold = new HashSet<>();
 
   private final SimulatedOffsets offsets = new SimulatedOffsets();
@@ -53,14 +53,16 @@ final class TxnWorld {
   private int coordinatorEpoch;
   private long nextProducerId = 100;
 
-  /** Who has had which epoch of which producer id. */
+  /** The producer that was given each pair of producer id and epoch. */
   private final Map<String, String> owners = new HashMap<>();
 
-  /** Requests that are still under way when their producers have stopped waiting. */
+  /** The requests that are still in flight after their producers timed out. */
   private final List<Request> late = new ArrayList<>();
 
   /**
-   * @param ids transactional ids whose producers have come to their last epochs
+   * Creates a simulator.
+   *
+   * @param ids the transactional ids, which start close to epoch exhaustion
    */
   TxnWorld(long seed, int partitionCount, List<String> ids, TxnMutation mutation) {
     this.random = new Random(seed);
@@ -77,7 +79,7 @@ final class TxnWorld {
     shard = takeOver();
   }
 
-  /** Each value is an offset of a partition that nothing else commits. */
+  /** Turns each value into a transactional offset commit for a partition of its own. */
   private final class Offsets implements DataPartition.Follower {
     @Override
     public void onWritten(long producerId, short epoch, String value) {
@@ -95,7 +97,7 @@ final class TxnWorld {
     }
   }
 
-  /** Whether the group is where the committed transactions say, and nowhere else. */
+  /** Checks that the group has exactly the offsets of the committed transactions. */
   void checkOffsets() {
     while (!offsets.log.isQuiet()) {
       offsets.acknowledge();
@@ -107,12 +109,12 @@ final class TxnWorld {
     assertEquals(expected, offsets.living());
   }
 
-  /** All that stands in the log. */
+  /** Returns all records of the compacted log. */
   List<CoordinatorRecord> records() {
     return List.copyOf(log.values());
   }
 
-  /** What a coordinator is told of a transaction's partitions. */
+  /** Returns the partitions to add to a transaction, applying the injected bug. */
   List<TopicPartition> known(List<TopicPartition> chosen) {
     return mutation == TxnMutation.FORGETS_PARTITIONS
         ? chosen.subList(chosen.size() - 1, chosen.size())
@@ -123,7 +125,7 @@ final class TxnWorld {
     return Objects.requireNonNull(partitions.get(name));
   }
 
-  /** A request to the coordinator. */
+  /** An action on the transaction coordinator. */
   interface Request {
     void run(TxnShard shard, long nowMs, Effects out);
   }
@@ -134,7 +136,7 @@ final class TxnWorld {
     carryOut(out);
   }
 
-  /** A request that may come at any time from now on, or be lost. */
+  /** Submits a request that may be delayed arbitrarily or lost. */
   void askLate(Request request) {
     int luck = calm ? 9 : random.nextInt(20);
     if (luck == 0) {
@@ -144,11 +146,15 @@ final class TxnWorld {
     }
   }
 
-  /** No two producers may ever have the same epoch: each would pass for the other. */
+  /**
+   * Checks that no two producers get the same producer id and epoch, which would make them
+   * indistinguishable.
+   */
   void claim(String producer, TxnProducer identity) {
     String owner = owners.putIfAbsent(identity.producerId() + " " + identity.epoch(), producer);
     if (owner != null && !owner.equals(producer)) {
-      throw new AssertionError(producer + " is given what " + owner + " has: " + identity);
+      throw new AssertionError(
+          producer + " was given the same producer id and epoch as " + owner + ": " + identity);
     }
   }
 
@@ -174,7 +180,7 @@ final class TxnWorld {
     carryOut(next);
   }
 
-  /** Something happens that is not a client's doing. */
+  /** Runs one random event: an append, a marker delivery, a clock advance or a failover. */
   void step() {
     if (!late.isEmpty() && random.nextInt(10) == 0) {
       ask(late.remove(random.nextInt(late.size())));
@@ -233,7 +239,7 @@ final class TxnWorld {
     return Objects.requireNonNull(TxnRecords.readKey(ByteBuffer.wrap(record.key())));
   }
 
-  /** Another broker leads the log; a part of what was on its way there has arrived. */
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private TxnShard takeOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
     Effects farewell = new Effects();
@@ -248,7 +254,7 @@ final class TxnWorld {
       finish(append, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
     if (!appends.isEmpty()) {
-      throw new AssertionError("a coordinator that was replaced goes on: " + appends);
+      throw new AssertionError("Unloaded coordinator kept appending: " + appends);
     }
     untold.clear();
     TxnShard fresh = replayed();
@@ -281,10 +287,11 @@ final class TxnWorld {
         continue;
       }
       MarkerOutcome written = partition(partition).end(arriving(sent));
-      outcomes.put(partition, luck == 1 ? MarkerOutcome.LATER : written); // the answer is lost
+      // the response may be lost
+      outcomes.put(partition, luck == 1 ? MarkerOutcome.LATER : written);
     }
     if (sent.raising() && !calm && random.nextInt(10) == 0) {
-      markers.add(sent); // it was sent twice, and the first has yet to come
+      markers.add(sent); // a duplicate that arrives later
     }
     if (sent.coordinatorEpoch() == coordinatorEpoch) {
       ask((loaded, now, out) -> loaded.onMarkers(sent, outcomes, now, out));
@@ -328,7 +335,8 @@ final class TxnWorld {
     lived.keySet().removeAll(untold);
     replayed.keySet().removeAll(untold);
     if (!lived.equals(replayed)) {
-      throw new AssertionError("lived " + lived + ", replayed " + replayed);
+      throw new AssertionError(
+          "Replayed state differs: in memory " + lived + ", replayed " + replayed);
     }
   }
 

@@ -37,7 +37,7 @@ class GatheredQuestionsTest {
   }
 
   @Test
-  void whatComesWhileOneIsUnderWayGoesTogetherWithTheNext() {
+  void batchesRequestsThatArriveWhileOneIsInFlight() {
     ask("x", 0);
     ask("x", 1);
     ask("x", 2);
@@ -53,6 +53,6 @@ class GatheredQuestionsTest {
     assertEquals(List.of("0 NONE", "3 NONE", "1 NONE", "2 PRODUCER_FENCED"), told);
 
     ask("x", 4);
-    assertEquals("x[t-4]", asked.get(3), "nothing is under way any more");
+    assertEquals("x[t-4]", asked.get(3), "a request is sent immediately when none is in flight");
   }
 }

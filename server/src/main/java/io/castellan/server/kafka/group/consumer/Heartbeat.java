@@ -122,8 +122,8 @@ final class Heartbeat implements Turn {
   /**
    * Returns the heartbeat interval. It is shortened while the member waits for unreleased
    * partitions or a new target assignment; otherwise each rebalance step would take a full
-   * interval. It grows with the group, so waiting members send about 1,000 heartbeats per second in
-   * total at most.
+   * interval. The shortened interval is at least one millisecond per member, which limits waiting
+   * members to about 1,000 heartbeats per second in total.
    */
   private int intervalMs(CurrentAssignment after, MemberTimes times) {
     boolean waits =

@@ -86,8 +86,8 @@ record Reconciliation(
   }
 
   /**
-   * Returns whether the member may still own any of the partitions; true if it reported no owned
-   * partitions field.
+   * Returns whether the member may still own any of the partitions; true if the heartbeat omitted
+   * its owned partitions.
    */
   private boolean owns(Set<TopicIdPartition> partitions) {
     if (owned == null) {

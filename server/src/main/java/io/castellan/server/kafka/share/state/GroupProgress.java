@@ -9,8 +9,8 @@ import io.castellan.server.kafka.share.StoredState;
 import java.util.List;
 
 /**
- * How far one group is with one partition. It changes only by records, whether they are read from
- * the log or have just been written. Owned by its shard.
+ * The share coordinator's state of one share partition. It changes only by applying records,
+ * whether replayed or newly written. Owned by its shard.
  */
 final class GroupProgress {
   private final OffsetRuns<DeliveryRank> deliveries = new OffsetRuns<>();
@@ -22,7 +22,7 @@ final class GroupProgress {
   private int completeCount;
   private int updates;
 
-  /** As a snapshot says. */
+  /** Restores the state from a snapshot record. */
   GroupProgress(ShareStateRecord.Snapshot snapshot) {
     this.snapshotEpoch = snapshot.snapshotEpoch();
     this.stateEpoch = snapshot.stateEpoch();
@@ -33,7 +33,7 @@ final class GroupProgress {
     merge(snapshot.stateBatches());
   }
 
-  /** Take in what has changed since. */
+  /** Applies an update record. */
   void apply(ShareStateRecord.Update update) {
     updates++;
     leaderEpoch = Math.max(leaderEpoch, update.leaderEpoch());
@@ -57,7 +57,7 @@ final class GroupProgress {
     }
   }
 
-  /** All of it, as a record that needs none before it. */
+  /** Returns the full state as a snapshot record. */
   ShareStateRecord.Snapshot snapshot(int epoch, long nowMs) {
     return new ShareStateRecord.Snapshot(
         epoch,
@@ -75,7 +75,7 @@ final class GroupProgress {
             .toList());
   }
 
-  /** As a leader gets it. */
+  /** Returns the state in the form sent to a partition leader. */
   StoredState stored() {
     return new StoredState(
         stateEpoch,
@@ -112,7 +112,7 @@ final class GroupProgress {
     return createdMs;
   }
 
-  /** How many updates have come since the snapshot. */
+  /** Returns the number of updates applied since the snapshot. */
   int updates() {
     return updates;
   }

@@ -11,25 +11,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group and a partition, as their coordinator has them in memory. One record is written at a
- * time; requests that come meanwhile wait. Owned by its shard.
+ * A share partition's entry in the share coordinator. One record is written at a time, and requests
+ * that arrive in the meantime wait. Owned by its shard.
  */
 final class ProgressEntry {
-  /** Those who ask wait for the answer, so there are never many but by a fault of theirs. */
+  /**
+   * The limit on queued requests. Callers wait for each response, so only a faulty one reaches it.
+   */
   private static final int MAX_WAITING = 100;
 
   final ShareKey key;
 
-  /** As the log has it; null when it has nothing. */
+  /** The committed state; null if the log has none. */
   @Nullable GroupProgress progress;
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
   private boolean writing;
 
-  /** The log may have a record that we do not know of: the next one must need none before it. */
+  /**
+   * Whether a failed append may have reached the log, in which case the next record must be a
+   * snapshot.
+   */
   private boolean doubtful;
 
-  /** A request that can be decided. */
+  /** A request that runs when no write is in flight. */
   interface Request {
     void run(long nowMs, Effects out);
   }
@@ -41,9 +46,9 @@ final class ProgressEntry {
   }
 
   /**
-   * Decide a request, now or when what is being written is there.
+   * Runs a request now, or after the in-flight write completes.
    *
-   * @param refusal told instead why it cannot be decided
+   * @param refusal called instead if the request cannot run
    */
   void decide(Request request, Consumer<ErrorCode> refusal, long nowMs, Effects out) {
     if (!writing) {
@@ -56,10 +61,10 @@ final class ProgressEntry {
   }
 
   /**
-   * Write down what has changed.
+   * Writes a state change, as an update record or a new snapshot.
    *
-   * @param updatesPerSnapshot how many updates may follow a snapshot
-   * @param answer told {@code NONE} once it is in the log, or why not
+   * @param updatesPerSnapshot the maximum number of updates after a snapshot
+   * @param answer receives {@code NONE} once the record is committed, or the error
    */
   void update(
       GroupProgress before,
@@ -77,7 +82,7 @@ final class ProgressEntry {
     snapshot(after.snapshot(before.snapshotEpoch() + 1, nowMs), answer, out);
   }
 
-  /** Write down all of it. */
+  /** Writes a snapshot record. */
   void snapshot(ShareStateRecord.Snapshot snapshot, Consumer<ErrorCode> answer, Effects out) {
     append(
         ShareStateRecords.snapshot(key, snapshot),
@@ -89,7 +94,7 @@ final class ProgressEntry {
         out);
   }
 
-  /** Write down that there is nothing any more. */
+  /** Writes a tombstone. */
   void delete(Consumer<ErrorCode> answer, Effects out) {
     append(ShareStateRecords.deleted(key), () -> progress = null, answer, out);
   }
@@ -113,18 +118,18 @@ final class ProgressEntry {
         });
   }
 
-  /** Whether it can be forgotten. */
+  /** Returns whether the entry has no state and no pending work, so it can be removed. */
   boolean isVacant() {
     return progress == null && !writing && waiting.isEmpty();
   }
 
-  /** Another broker coordinates from now on. */
+  /** Fails the queued requests because the coordinator has moved. */
   void abandon(Effects out) {
     waiting.forEach(one -> out.answer(one.refusal, ErrorCode.NOT_COORDINATOR));
     waiting.clear();
   }
 
-  /** What a failed append means to those who ask, who know no partitions of ours. */
+  /** Maps an append error to the coordinator error for the caller. */
   private static ErrorCode answerTo(ErrorCode append) {
     return switch (append) {
       case UNKNOWN_TOPIC_OR_PARTITION,

@@ -9,7 +9,10 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 
-/** Records of {@code __share_group_state}: an int16 kind or version, then the fields. */
+/**
+ * Serializes {@code __share_group_state} records: an int16 record type or version followed by the
+ * message fields.
+ */
 final class ShareStateRecords {
   private static final short SNAPSHOT = 0;
   private static final short UPDATE = 1;
@@ -20,7 +23,7 @@ final class ShareStateRecords {
 
   private ShareStateRecords() {}
 
-  /** What a record is about. */
+  /** A parsed record key: the share partition and the record type. */
   record Key(ShareKey of, boolean isSnapshot) {}
 
   static CoordinatorRecord snapshot(ShareKey key, ShareStateRecord.Snapshot snapshot) {
@@ -40,15 +43,16 @@ final class ShareStateRecords {
   }
 
   /**
-   * What a record is about.
+   * Parses a record key.
    *
-   * @throws RuntimeException if that cannot be read
+   * @throws RuntimeException if the key is malformed
    */
   static Key readKey(ByteBuffer key) {
     ByteBuf in = Unpooled.wrappedBuffer(key);
     short kind = in.readShort();
     if (kind != SNAPSHOT && kind != UPDATE) {
-      throw new IllegalArgumentException("kind of record: " + kind + " (expected: 0 or 1)");
+      throw new IllegalArgumentException(
+          "Unknown __share_group_state record type " + kind + " (expected: 0 or 1)");
     }
     ShareStateRecord.Key read = CODECS.of(ShareStateRecord.Key.class, VERSION).read(in);
     return new Key(
@@ -56,16 +60,16 @@ final class ShareStateRecords {
   }
 
   /**
-   * A value.
+   * Parses a record value.
    *
-   * @throws RuntimeException if it cannot be read
+   * @throws RuntimeException if the value is malformed
    */
   static <T extends Record> T read(Class<T> type, ByteBuffer value) {
     ByteBuf in = Unpooled.wrappedBuffer(value);
     return CODECS.of(type, in.readShort()).read(in);
   }
 
-  @SuppressWarnings("unchecked") // a message's class is that of its type
+  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
   private static <T extends Record> byte[] bytes(short first, T message) {
     ByteBuf out = Unpooled.buffer(FIRST_CAPACITY);
     out.writeShort(first);

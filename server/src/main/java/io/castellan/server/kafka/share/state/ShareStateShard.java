@@ -17,16 +17,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far share groups are, behind one partition of {@code __share_group_state}. Owned by its lane.
+ * The share coordinator state of one {@code __share_group_state} partition. Owned by its lane.
  *
- * <p>Two epochs keep out those who come too late: the leader's rises when another leader reads the
- * state, and the state's own when an admin sets the offsets.
+ * <p>Two epochs fence stale writers: the leader epoch, which rises when a new partition leader
+ * reads the state, and the state epoch, which rises when an admin resets the offsets.
  */
 public final class ShareStateShard implements Shard {
   private final int updatesPerSnapshot;
   private final Map<ShareKey, ProgressEntry> entries = new HashMap<>();
 
   /**
+   * Creates an empty shard.
+   *
    * @param updatesPerSnapshot {@code share.coordinator.snapshot.update.records.per.snapshot}
    */
   public ShareStateShard(int updatesPerSnapshot) {
@@ -40,12 +42,12 @@ public final class ShareStateShard implements Shard {
   }
 
   /**
-   * A group begins with a partition, or is set to another place. A repeated request changes
-   * nothing, however far the group is meanwhile.
+   * Initializes or resets a share partition. Repeating a request with the same state epoch changes
+   * nothing, even if the group has made progress since.
    *
-   * @param startOffset where; -1 for where its settings say
-   * @param answer told {@code NONE} once it is written, {@code FENCED_STATE_EPOCH}, or why it could
-   *     not be written
+   * @param startOffset the start offset; -1 to use the group's auto offset reset config
+   * @param answer receives {@code NONE} once the state is written, {@code FENCED_STATE_EPOCH}, or
+   *     the write error
    */
   public void initialize(
       ShareKey key,
@@ -83,11 +85,11 @@ public final class ShareStateShard implements Shard {
   }
 
   /**
-   * A leader wants to know where the last one has left off; from now on that one is refused.
+   * Reads a share partition's state for its leader, and fences earlier leaders.
    *
-   * @param leaderEpoch of the leader; -1 for somebody who only looks
-   * @param answer told {@code NONE} and the state; {@code INVALID_REQUEST} when the group has not
-   *     begun with the partition, or {@code FENCED_LEADER_EPOCH}
+   * @param leaderEpoch the caller's leader epoch; -1 to read without fencing
+   * @param answer receives {@code NONE} and the state, {@code INVALID_REQUEST} if the share
+   *     partition is not initialized, or {@code FENCED_LEADER_EPOCH}
    */
   public void read(
       ShareKey key,
@@ -133,11 +135,11 @@ public final class ShareStateShard implements Shard {
   }
 
   /**
-   * A leader tells what became of records.
+   * Writes record state changes from the partition leader.
    *
-   * @param answer told {@code NONE} once it is written; {@code INVALID_REQUEST} when the group has
-   *     not begun with the partition, or {@code FENCED_LEADER_EPOCH} or {@code FENCED_STATE_EPOCH}
-   *     when there is a later one
+   * @param answer receives {@code NONE} once they are written, {@code INVALID_REQUEST} if the share
+   *     partition is not initialized, or {@code FENCED_LEADER_EPOCH} or {@code FENCED_STATE_EPOCH}
+   *     for a stale epoch
    */
   public void write(StateWrite write, Consumer<ErrorCode> answer, long nowMs, Effects out) {
     ProgressEntry entry = entries.get(write.key());
@@ -155,7 +157,7 @@ public final class ShareStateShard implements Shard {
           } else if (before.stateEpoch() > write.stateEpoch()) {
             next.answer(answer, ErrorCode.FENCED_STATE_EPOCH);
           } else {
-            // What comes late must not take the group back.
+            // A delayed write must not move the start offset backwards.
             boolean isLate = write.startOffset() < before.startOffset();
             entry.update(
                 before,
@@ -184,7 +186,7 @@ public final class ShareStateShard implements Shard {
         out);
   }
 
-  /** A group is done with a partition; one that never began counts as done. */
+  /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(ShareKey key, Consumer<ErrorCode> answer, long nowMs, Effects out) {
     ProgressEntry entry = entries.get(key);
     if (entry == null) {
@@ -204,7 +206,7 @@ public final class ShareStateShard implements Shard {
         out);
   }
 
-  /** How far a group is with a partition. */
+  /** Returns the summary of a share partition's state. */
   public StateSummary summary(ShareKey key) {
     ProgressEntry entry = entries.get(key);
     GroupProgress progress = entry == null ? null : entry.progress;
@@ -218,9 +220,9 @@ public final class ShareStateShard implements Shard {
   }
 
   /**
-   * Write all of it anew, so that the log needs nothing any more of what is in it now.
+   * Writes a new snapshot of every share partition, which makes all earlier records redundant.
    *
-   * @param answer told, once it is written, {@code NONE} or why something could not be
+   * @param answer receives {@code NONE} once all snapshots are written, or the first error
    */
   public void snapshotAll(Consumer<ErrorCode> answer, long nowMs, Effects out) {
     entries.values().removeIf(ProgressEntry::isVacant);
@@ -242,7 +244,7 @@ public final class ShareStateShard implements Shard {
     out.answer(snapshots, ErrorCode.NONE);
   }
 
-  /** Tells of many outcomes as one. */
+  /** Combines several results into one, keeping the first error. */
   private static final class Snapshots implements Consumer<ErrorCode> {
     private final Consumer<ErrorCode> answer;
     private int left;
@@ -277,12 +279,16 @@ public final class ShareStateShard implements Shard {
       ProgressEntry entry = entries.get(read.of());
       ShareStateRecord.Update update = ShareStateRecords.read(ShareStateRecord.Update.class, value);
       if (entry != null && entry.progress != null) {
-        entry.progress.apply(update); // without a snapshot it belongs to what was deleted since
+        // an update whose snapshot has been deleted is obsolete
+        entry.progress.apply(update);
       }
     }
   }
 
-  /** A leader that was told where to begin would hand out again what others have done. */
+  /**
+   * Returns true. Otherwise a partition leader could act on state that the next coordinator does
+   * not have, and redeliver completed records.
+   */
   @Override
   public boolean waitsForReplicas() {
     return true;
@@ -296,7 +302,10 @@ public final class ShareStateShard implements Shard {
   @Override
   public void onLoaded(int leaderEpoch, PendingRecords pending, long nowMs, Effects out) {}
 
-  /** No coordinator does that, but a client that may write here can; the log says what it says. */
+  /**
+   * Does nothing. No coordinator writes transactionally to this topic, but a client with write
+   * access can; its records have been replayed like any others.
+   */
   @Override
   public void onTransactionCommitted(long nowMs) {}
 
@@ -306,7 +315,7 @@ public final class ShareStateShard implements Shard {
     entries.clear();
   }
 
-  // ---- time ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.share.state;
 
-/** Where the state of share groups lives. */
+/** Constants for the internal share group state topic. */
 public final class ShareStateTopic {
-  /** The topic that it is kept in. */
+  /** The topic that stores share partition state. */
   public static final String NAME = "__share_group_state";
 
   private ShareStateTopic() {}

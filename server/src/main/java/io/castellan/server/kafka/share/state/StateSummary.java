@@ -1,14 +1,15 @@
 package io.castellan.server.kafka.share.state;
 
 /**
- * How far a group is with a partition, in short.
+ * The state of a share partition without its record states.
  *
- * @param stateEpoch rises when an admin sets the offsets anew
- * @param leaderEpoch of the last leader that asked for the state
- * @param startOffset the first record that is not done with; -1 before there is any
- * @param completeCount how many records behind it are done with; -1 unknown
+ * @param stateEpoch increases when an admin resets the offsets
+ * @param leaderEpoch the epoch of the last leader that read the state
+ * @param startOffset the share-partition start offset; -1 if it has not been chosen yet
+ * @param completeCount the number of records after the start offset whose delivery is complete; -1
+ *     if unknown
  */
 public record StateSummary(int stateEpoch, int leaderEpoch, long startOffset, int completeCount) {
-  /** Of a partition that the coordinator has never heard of. */
+  /** The summary of an uninitialized share partition. */
   public static final StateSummary NONE = new StateSummary(0, 0, -1, -1);
 }

@@ -1,11 +1,10 @@
 /**
- * The coordinator of what share groups have done with partitions (KIP-932): how far each is, and
- * what became of the records behind that. It is asked by the leaders of partitions and by the
- * coordinators of groups.
+ * The share coordinator (KIP-932), which persists the start offset and record states of each share
+ * partition. Its clients are partition leaders and group coordinators.
  *
- * <p>Its log, {@code __share_group_state}, has snapshots, and updates that say only what has
- * changed; so unlike the logs of the other coordinators it cannot be compacted. Instead, its start
- * is deleted now and then, after everything in there has got a later snapshot ({@link
+ * <p>Its log, {@code __share_group_state}, holds snapshots and incremental updates, so unlike the
+ * other coordinator logs it cannot be compacted. Instead, a prefix is deleted periodically, after
+ * every share partition has a newer snapshot ({@link
  * io.castellan.server.kafka.share.state.ShareStateShard#snapshotAll}).
  */
 @NullMarked

@@ -18,8 +18,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A coordinator of share groups' state whose broker may be replaced between any two appends, and
- * its log, whose start is deleted now and then. What is lost or fails is decided by a seed.
+ * Simulates a share coordinator and its periodically pruned log. A seed determines the injected
+ * faults, including failovers between any two appends.
  */
 public final class StateWorld {
   private static final int UPDATES_PER_SNAPSHOT = 5;
@@ -28,7 +28,7 @@ public final class StateWorld {
   private final Set<ShareKey> keys;
   private final ShareMutation mutation;
 
-  /** No more faults. */
+  /** Disables fault injection. */
   public boolean calm;
 
   private long nowMs;
@@ -36,18 +36,20 @@ public final class StateWorld {
   private final List<CoordinatorRecord> log = new ArrayList<>();
   private final ArrayDeque<Effects.Append> appends = new ArrayDeque<>();
 
-  /** Of which the log says more than the coordinator was told. */
+  /** The keys for which the log has a record whose append was reported as failed. */
   private final Set<ShareKey> untold = new HashSet<>();
 
   private ShareStateShard shard = new ShareStateShard(UPDATES_PER_SNAPSHOT);
 
-  /** Has read the log, and never lived. */
+  /** A shard that only replays the log, for comparison. */
   private ShareStateShard reader = new ShareStateShard(UPDATES_PER_SNAPSHOT);
 
   private boolean hasNews;
 
   /**
-   * @param keys all that will ever be asked about
+   * Creates a simulator.
+   *
+   * @param keys all share partitions that will be used
    */
   public StateWorld(Random random, Set<ShareKey> keys, ShareMutation mutation) {
     this.random = random;
@@ -55,13 +57,13 @@ public final class StateWorld {
     this.mutation = mutation;
   }
 
-  /** A request to the coordinator. */
+  /** An action on the share coordinator. */
   public interface Request {
-    /** Decide it. */
+    /** Runs the action. */
     void run(ShareStateShard shard, long nowMs, Effects out);
   }
 
-  /** Ask. */
+  /** Runs an action on the coordinator and applies its effects. */
   public void ask(Request request) {
     Effects out = new Effects();
     request.run(shard, nowMs, out);
@@ -73,7 +75,7 @@ public final class StateWorld {
     appends.addAll(out.appends());
   }
 
-  /** Something happens that is nobody's doing. */
+  /** Runs one random event: an append, a log pruning or a failover. */
   public void step(long timeMs) {
     nowMs = timeMs;
     int what = random.nextInt(100);
@@ -87,7 +89,7 @@ public final class StateWorld {
     assertReplayGivesTheSame();
   }
 
-  /** Whether nothing is on its way into the log. */
+  /** Returns whether no append is in flight. */
   public boolean isQuiet() {
     return appends.isEmpty();
   }
@@ -154,7 +156,7 @@ public final class StateWorld {
                 out));
   }
 
-  /** Another broker leads the log; a part of what was on its way there has arrived. */
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private void takeOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
     Effects farewell = new Effects();
@@ -171,7 +173,7 @@ public final class StateWorld {
       carryOut(next);
     }
     if (!appends.isEmpty()) {
-      throw new AssertionError("a coordinator that was replaced goes on: " + appends);
+      throw new AssertionError("Unloaded coordinator kept appending: " + appends);
     }
     untold.clear();
     shard = replayed();
@@ -201,7 +203,8 @@ public final class StateWorld {
         String lived = stateOf(shard, key);
         String replayed = stateOf(reader, key);
         if (!lived.equals(replayed)) {
-          throw new AssertionError(key + " lived " + lived + ", replayed " + replayed);
+          throw new AssertionError(
+              key + " differs after replay: in memory " + lived + ", replayed " + replayed);
         }
       }
     }
@@ -215,7 +218,7 @@ public final class StateWorld {
     return text.toString();
   }
 
-  /** What the coordinator has of a key; null when it has nothing. */
+  /** Returns the coordinator's state for a key, or null. */
   public @Nullable StoredState stored(ShareKey key) {
     StoredState[] found = new StoredState[1];
     Effects out = new Effects();
