@@ -11,8 +11,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What an operator sets for users, clients, addresses, brokers and topics, right and wrong, with
- * the tool of a release: through a broker, and in ZooKeeper where the tool can still do that.
+ * Runs valid and invalid kafka-configs commands for users, clients, IP addresses, brokers and
+ * topics with one release's tool: through a broker, and through ZooKeeper if the tool still
+ * supports that.
  */
 final class AdminScript {
   private final ToolSession session;
@@ -24,9 +25,9 @@ final class AdminScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param files where files may be
+   * @param files a directory for the config provider's files
    */
   static void play(ToolSession session, Path files) {
     AdminScript script = new AdminScript(session);
@@ -91,7 +92,8 @@ final class AdminScript {
       configs(entity + " --alter --delete-config log.retention.ms,max.connections");
       configs(entity + " --describe");
     }
-    // A broker that is not there is looked for by the tool alone, for a minute.
+    // A numeric id of a missing broker is not tested, because the tool itself would retry for a
+    // minute.
     configs("--entity-type brokers --entity-name x --describe");
   }
 
@@ -125,7 +127,8 @@ final class AdminScript {
   }
 
   private void raiseFeatures() {
-    if (session.release().isAtLeast(3, 3)) { // before, it knew of features in ZooKeeper alone
+    if (session.release().isAtLeast(3, 3)) {
+      // older tools manage features only through ZooKeeper
       session.run(FEATURES, "upgrade --feature no.such.feature=1");
       session.run(FEATURES, "downgrade --feature no.such.feature=1");
       session.run(FEATURES, "disable --feature no.such.feature");

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Settings of every kind, groups, records and directories, by the tools of several releases,
- * against ours as against 3.9.2.
+ * Runs the config, consumer group and record tools of several releases against Castellan and Apache
+ * Kafka 3.9.2, and compares their output.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
@@ -39,15 +39,15 @@ class AdminSideBySideTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
-  void settingsAreMadeAndShownAsByAStockBroker(StockRelease release) {
+  void configsToolOutputMatchesApacheKafka(StockRelease release) {
     Path files = WORKSPACE.directory("files");
     compare(release, session -> AdminScript.play(session, files));
   }
 
-  /** What 4.x tools show of groups is compared in {@link NewToolsSideBySideTest}. */
+  /** The group output of the 4.x tools is compared in {@link NewToolsSideBySideTest}. */
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
-  void groupsAreLookedAfterAsOnAStockBroker(StockRelease release) {
+  void consumerGroupsToolOutputMatchesApacheKafka(StockRelease release) {
     compare(release, session -> GroupScript.play(session, WORKSPACE.directory("files")));
   }
 
@@ -60,13 +60,13 @@ class AdminSideBySideTest {
         "KAFKA_0_11_0_3",
         "KAFKA_1_1_1"
       })
-  void groupsAreShownToOldToolsAsByAStockBroker(StockRelease release) {
+  void oldConsumerGroupToolOutputMatchesApacheKafka(StockRelease release) {
     compare(release, session -> OldGroupScript.play(session, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
-  void recordsAreDeletedAsOnAStockBroker(StockRelease release) {
+  void deleteRecordsToolOutputMatchesApacheKafka(StockRelease release) {
     compare(release, session -> RecordsScript.play(session, WORKSPACE.directory("files"), 0));
   }
 

@@ -23,12 +23,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What only brokers of ours know on ZooKeeper, the second version of transactions, cannot be agreed
- * on while a stock broker is there; and no stock broker joins those that have agreed on it. In the
- * full matrix only.
+ * Tests transaction.version=2, which in ZooKeeper mode only Castellan brokers support. It cannot be
+ * finalized while an Apache Kafka broker is in the cluster, and no Apache broker can join once it
+ * is finalized. Runs only in the full matrix.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class AgreedFeatureTest {
   private static final String FEATURE = "--feature transaction.version";
 
@@ -42,7 +42,8 @@ class AgreedFeatureTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void keepsStockBrokersOut(StockRelease release, @TempDir Path directory) {
+  void transactionVersion2IsIncompatibleWithApacheBrokers(
+      StockRelease release, @TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -50,7 +51,7 @@ class AgreedFeatureTest {
             new MixedCluster(
                 directory,
                 "127.0.0.1:" + port,
-                List.of( // as with any mixture, all keep to what the oldest knows
+                List.of( // a mixed cluster uses the oldest broker's protocol
                     "zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
                 release);
         ToolRunner tools = new ToolRunner(StockRelease.KAFKA_4_4_0)) {
@@ -65,7 +66,7 @@ class AgreedFeatureTest {
 
       stock.stop();
       Waiting.until(
-          "the brokers that are left to agree",
+          "the feature upgrade to succeed without the Apache broker",
           Duration.ofSeconds(60),
           () -> features(tools, bootstrap, "upgrade " + FEATURE + "=2").exitCode() == 0);
       assertCannotStart(cluster, release);
@@ -78,7 +79,10 @@ class AgreedFeatureTest {
     }
   }
 
-  /** A broker of 2.7 listens for a moment before it has looked. */
+  /**
+   * Asserts that an Apache broker exits with code 1. A 2.7 broker briefly listens before it checks
+   * the finalized features.
+   */
   private static void assertCannotStart(MixedCluster cluster, StockRelease release) {
     try {
       assertEquals(1, cluster.startStock(1, release).awaitExit());

@@ -5,13 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a broker answers: for each question the versions in a row that get the same answer. */
+/**
+ * Records a broker's responses by scenario, grouping consecutive API versions that got the same
+ * response.
+ */
 final class AnswerTable {
   private record Told(int first, int last, String text) {}
 
   private final Map<String, List<Told>> answers = new LinkedHashMap<>();
 
-  /** Notes an answer; versions come in ascending order. */
+  /** Records a response. Versions must be added in ascending order. */
   void say(String question, int version, String answer) {
     List<Told> told = answers.computeIfAbsent(question, any -> new ArrayList<>());
     int last = told.size() - 1;
@@ -22,7 +25,7 @@ final class AnswerTable {
     }
   }
 
-  /** The table; each question is a line that begins with "? ". */
+  /** Formats the table. Each scenario starts with a line that begins with "? ". */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();
@@ -30,13 +33,13 @@ final class AnswerTable {
         (question, answered) -> {
           text.append("? ").append(question).append('\n');
           answered.forEach(
-              told ->
+              range ->
                   text.append("  v")
-                      .append(told.first)
+                      .append(range.first)
                       .append('-')
-                      .append(told.last)
+                      .append(range.last)
                       .append(": ")
-                      .append(told.text)
+                      .append(range.text)
                       .append('\n'));
         });
     return text.toString();

@@ -24,7 +24,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Two brokers of a stock release, 0 and 1, on one ZooKeeper, and a user with that release's tools.
+ * Two Apache Kafka brokers, with ids 0 and 1, on one ZooKeeper, together with the tools of their
+ * release.
  */
 final class BrokerPair implements AutoCloseable {
   static final Duration SESSION_TIMEOUT = Duration.ofSeconds(6);
@@ -69,7 +70,7 @@ final class BrokerPair implements AutoCloseable {
     return broker;
   }
 
-  /** Runs a tool against a broker, which must succeed. */
+  /** Runs a tool against a broker and asserts that it succeeds. */
   String run(int id, StockTool tool, String options) {
     return runWithInput(id, tool, List.of(), options);
   }
@@ -86,7 +87,7 @@ final class BrokerPair implements AutoCloseable {
     return run.out();
   }
 
-  /** Waits until these brokers are registered, and no other. */
+  /** Waits until exactly these brokers are registered in ZooKeeper. */
   void awaitRegistered(Integer... ids) {
     String wanted = List.of(ids).toString();
     Waiting.until(
@@ -95,7 +96,7 @@ final class BrokerPair implements AutoCloseable {
         () -> znode("/brokers/ids").startsWith(wanted + " "));
   }
 
-  /** Waits until a broker is the controller. */
+  /** Waits until the given broker is the controller. */
   void awaitController(int id) {
     Waiting.until("broker " + id + " to be the controller", LIMIT, () -> controller() == id);
   }
@@ -111,9 +112,9 @@ final class BrokerPair implements AutoCloseable {
                 == partitions);
   }
 
-  /** Waits until a path is gone. */
+  /** Waits until a znode has been deleted. */
   void awaitGone(String path) {
-    Waiting.until(path + " to be gone", LIMIT, () -> znode(path).equals("none"));
+    Waiting.until(path + " to be deleted", LIMIT, () -> znode(path).equals("none"));
   }
 
   int controller() {
@@ -121,12 +122,12 @@ final class BrokerPair implements AutoCloseable {
     return matcher.find() ? Integer.parseInt(matcher.group(1)) : -1;
   }
 
-  /** The session that a broker is registered with. */
+  /** Returns the id of the ZooKeeper session that owns the broker's registration. */
   String session(int id) {
     return znode("/brokers/ids/" + id).split(" ", 3)[1];
   }
 
-  /** The line of {@link PrintZnodes} for a path. */
+  /** Returns the line that {@link PrintZnodes} prints for a path. */
   String znode(String path) {
     ToolRun run = client.run(PrintZnodes.class.getName(), List.of(connect, path), List.of(), false);
     assertEquals(0, run.exitCode(), run::toString);
@@ -141,7 +142,7 @@ final class BrokerPair implements AutoCloseable {
     }
   }
 
-  /** Kills what still runs: a test that ends well has stopped its brokers. */
+  /** Kills any brokers that are still running. A test that passes has already stopped them. */
   @Override
   public void close() {
     brokers.values().stream().filter(ServerProcess::isAlive).forEach(ServerProcess::kill);

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A listener is opened, told to clients and closed while a broker runs, and is there after a
- * restart, as with a stock broker; who produces meanwhile by another loses nothing. In the full
- * matrix only: the server has tests of its own for every build.
+ * Tests that a listener can be added, advertised and removed on a running broker and survives a
+ * restart, as in Apache Kafka, while a producer on another listener loses nothing. Runs only in the
+ * full matrix, because the server module has its own tests for every build.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class ChangedListenersTest {
   private static final Workspace WORKSPACE = new Workspace("listeners");
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -41,7 +41,7 @@ class ChangedListenersTest {
 
   private final int zooKeeperPort = Ports.free();
 
-  /** Starts a broker on the same directory again and again. */
+  /** Starts a broker, or restarts it on the same directory. */
   private interface Starter {
     ServerProcess start(Path directory, int port, String connect);
   }
@@ -56,8 +56,8 @@ class ChangedListenersTest {
   }
 
   @Test
-  @SuppressWarnings("try") // ZooKeeper is there for as long as it is open
-  void listenersComeAndGoAsOnAStockBroker() {
+  @SuppressWarnings("try") // the ZooKeeper resource only needs to stay open
+  void dynamicListenerChangesMatchApacheKafka() {
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
         ToolRunner tools = new ToolRunner(RELEASE)) {
@@ -77,7 +77,7 @@ class ChangedListenersTest {
     }
   }
 
-  @SuppressWarnings("try") // the second broker is asked by its ports alone
+  @SuppressWarnings("try") // the restarted broker is used only through its ports
   private String play(ToolRunner tools, String name, Starter starter) {
     Path directory = WORKSPACE.directory(name);
     int port = Ports.free();
@@ -103,13 +103,13 @@ class ChangedListenersTest {
           session.run(
               StockTool.CONFIGS,
               BROKER + " --alter --delete-config listeners,advertised.listeners");
-          Waiting.until("the listener to be gone", LIMIT, () -> !isOpen(further));
+          Waiting.until("the listener to close", LIMIT, () -> !isOpen(further));
           records.awaitMore(100);
           records.endAndCheck();
         }
       }
     }
-    // What is wrong is said in other words.
+    // The wording of validation errors differs, so it is not compared.
     return (session.transcript() + outside.transcript())
         .replaceAll("(InvalidRequestException: ).*", "$1...");
   }
@@ -120,7 +120,8 @@ class ChangedListenersTest {
     add(session, "listeners=[" + both + ",NEW://127.0.0.1:1]");
     add(session, "advertised.listeners=[" + both + ",NEW://127.0.0.1:1]");
     add(session, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
-    add(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN"); // taken, for the next start
+    // accepted; takes effect on restart
+    add(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 
   private static void add(ToolSession session, String added) {

@@ -14,11 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Does the small jobs around a test on any broker, with a stock client; each must succeed. */
+/**
+ * Performs test setup and verification steps on any broker with Apache Kafka's clients and tools.
+ * Every step must succeed.
+ */
 final class Clerk implements AutoCloseable {
   private final ToolRunner runner;
 
-  /** With the newest client that knows every broker. */
+  /** Uses the newest client that supports every tested broker version. */
   Clerk() {
     this(StockRelease.KAFKA_3_9_2);
   }
@@ -27,7 +30,7 @@ final class Clerk implements AutoCloseable {
     runner = ToolRunner.forLoad(release);
   }
 
-  /** Makes a topic; {@code options} are further words without blanks in them. */
+  /** Creates a topic. Each of the {@code options} is one additional argument without spaces. */
   void createTopic(String bootstrap, String topic, int partitions, String... options) {
     run(
         StockTool.TOPICS,
@@ -41,12 +44,12 @@ final class Clerk implements AutoCloseable {
             .strip());
   }
 
-  /** Writes {@code value 0} to {@code value COUNT-1}, spread over the topic's partitions. */
+  /** Produces {@code value 0} to {@code value COUNT-1}, spread over the topic's partitions. */
   void write(String bootstrap, String topic, int count) {
     run(SpreadRecords.class, bootstrap, topic, String.valueOf(count));
   }
 
-  /** The committed values of each partition, in their order. */
+  /** Returns the committed values of each partition in offset order. */
   Map<Integer, List<String>> values(String bootstrap, String topic) {
     return run(ListValues.class, bootstrap, topic, "", "clerk")
         .lines()
@@ -59,14 +62,14 @@ final class Clerk implements AutoCloseable {
                 Collectors.mapping(parts -> parts[2], Collectors.toList())));
   }
 
-  /** Runs a tool, its options separated by blanks; returns what it has printed. */
+  /** Runs a tool with space-separated options and returns its output. */
   String run(StockTool tool, String bootstrap, String options) {
     return run(
         tool.mainClass(runner.release()),
         ("--bootstrap-server " + bootstrap + " " + options).split(" "));
   }
 
-  /** Runs a client of these tests; returns what it has printed. */
+  /** Runs one of the test client programs and returns its output. */
   String run(Class<?> client, String... arguments) {
     return run(client.getName(), arguments);
   }

@@ -23,15 +23,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Clients of every era on one broker: what the producers of each release have written, in every
- * codec that they know, the consumers of each release read, with all that both of them know.
+ * Tests clients of all supported releases on one broker. Each release's consumer must read what
+ * each release's producer wrote, in every codec and with every record field that both support.
  */
 @ExtendWith(LeakCheck.class)
 class ClientMatrixTest {
   private static final int COUNT = 7;
   private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
 
-  /** Lately, or retention would take the records. */
+  /** A recent timestamp, so that retention does not delete the records. */
   private static final long FIRST_TIMESTAMP = System.currentTimeMillis() - 3_600_000;
 
   private static final String CONSOLE = "console";
@@ -68,7 +68,7 @@ class ClientMatrixTest {
     assertEquals(0, run.exitCode(), run::err);
     List<String> typed =
         IntStream.range(0, COUNT).mapToObj(i -> consoleLine(tools.release(), i, ":")).toList();
-    // All consumers read this topic, so zstd is left to the others.
+    // Every consumer version reads this topic, so it must not use zstd.
     List<String> codecs = Matrix.isFull() ? OLD_CODECS : List.of("gzip");
     for (int i = 0; i < codecs.size(); i++) {
       List<String> part = typed.subList(i * COUNT / codecs.size(), (i + 1) * COUNT / codecs.size());
@@ -115,7 +115,10 @@ class ClientMatrixTest {
     return lines;
   }
 
-  /** The consumer of 0.8 has no other face that a later one has too. */
+  /**
+   * Reads with the console consumer, the only interface that the 0.8 consumer shares with later
+   * releases.
+   */
   private static List<String> readByConsole(ToolRunner tools) {
     List<String> lines = new ArrayList<>();
     for (String codec : codecs(tools.release())) {
@@ -157,7 +160,7 @@ class ClientMatrixTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#kafkaClients")
-  void theToolsOfEveryReleaseWork(StockRelease release) {
+  void toolsOfEveryReleaseWork(StockRelease release) {
     try (ToolRunner runner = ToolRunner.withOwnClients(release)) {
       MatrixTools tools = new MatrixTools(runner, servers);
       List<StockRelease> writers = StockRelease.kafkaClients();
@@ -179,7 +182,7 @@ class ClientMatrixTest {
   }
 
   @Test
-  void aConsumerOf08FindsTheOffsetsThatItKeptInKafka() {
+  void kafka08ConsumerResumesFromOffsetsStoredInKafka() {
     try (ToolRunner runner = ToolRunner.withOwnClients(StockRelease.KAFKA_0_8_2_2)) {
       MatrixTools tools = new MatrixTools(runner, servers);
       List<String> read = new ArrayList<>(tools.consumeOn(CONSOLE, 3, "kept-in-kafka", true));

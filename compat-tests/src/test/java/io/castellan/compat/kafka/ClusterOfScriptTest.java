@@ -29,7 +29,10 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several servers on one machine, started by one command and ended by one signal. */
+/**
+ * Tests {@code castellan run --cluster} and {@code --ensemble}, which start several servers on one
+ * machine and stop them all on one signal.
+ */
 @ExtendWith(LeakCheck.class)
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class ClusterOfScriptTest {
@@ -40,11 +43,11 @@ class ClusterOfScriptTest {
     ZOOKEEPER, 2182, 2183, 2888, 2889, 2890, 3888, 3889, 3890, BROKER, 9093, 9094
   };
 
-  /** What a process of that command is killed with, and what the script then says. */
+  /** The exit code of a process that was terminated by SIGTERM. */
   private static final int ASKED_TO_END = 143;
 
   @Test
-  void aClusterKeepsWhatItWasGiven(@TempDir Path directory) throws Exception {
+  void clusterKeepsRecordsAcrossRestart(@TempDir Path directory) throws Exception {
     int offset = Ports.offset(PORTS);
     Installation installation = Installation.in(directory);
     String bootstrap =
@@ -75,7 +78,7 @@ class ClusterOfScriptTest {
   }
 
   @Test
-  void anEnsembleKeepsWhatItWasGiven(@TempDir Path directory) throws Exception {
+  void ensembleKeepsZnodesAcrossRestart(@TempDir Path directory) throws Exception {
     int offset = Ports.offset(PORTS);
     Installation installation = Installation.in(directory);
     try (Servers servers = new Servers(installation, directory, "ensemble", offset)) {
@@ -90,7 +93,7 @@ class ClusterOfScriptTest {
     }
   }
 
-  /** Makes a node or looks for it; the error. */
+  /** Creates or reads a znode and returns the error code. */
   private static int ask(int port, boolean creates) {
     try (RawSession session = RawSession.open(port)) {
       int error =
@@ -117,7 +120,7 @@ class ClusterOfScriptTest {
     return topic != null && topic.partitions().stream().allMatch(one -> one.isr().size() == 3);
   }
 
-  /** The script's process and those that it has started. */
+  /** The script's process and the servers that it started. */
   private static final class Servers implements AutoCloseable {
     private final Process script;
     private final Path output;
@@ -135,23 +138,27 @@ class ClusterOfScriptTest {
       Runtime.getRuntime().addShutdownHook(endWithUs);
     }
 
-    /** Waits for something that cannot come any more when the script has ended. */
+    /** Waits for a condition, failing early if the script exits. */
     void await(Waiting.Condition condition) throws IOException {
       Waiting.until(
-          "the servers of " + output, LIMIT, () -> !script.isAlive() || condition.holds());
+          "the servers logging to " + output, LIMIT, () -> !script.isAlive() || condition.holds());
       if (!script.isAlive()) {
-        throw new AssertionError("the script has ended\n" + Files.readString(output));
+        throw new AssertionError("the script exited early\n" + Files.readString(output));
       }
     }
 
-    /** Ends the script as a terminal or an init system would, and looks for what it leaves. */
+    /**
+     * Sends SIGTERM to the script, as an init system would, and asserts that no server is left
+     * running.
+     */
     void endAll() throws InterruptedException {
       Set<ProcessHandle> servers = script.descendants().collect(Collectors.toSet());
       assertEquals(3, servers.size(), servers::toString);
       script.destroy();
-      assertTrue(script.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "the script still runs");
+      assertTrue(
+          script.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), "the script is still running");
       assertEquals(ASKED_TO_END, script.exitValue());
-      assertTrue(servers.stream().noneMatch(ProcessHandle::isAlive), "a server still runs");
+      assertTrue(servers.stream().noneMatch(ProcessHandle::isAlive), "a server is still running");
     }
 
     @Override

@@ -21,12 +21,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What tutorials do with three ZooKeeper servers and three brokers: a topic with three replicas, a
- * leader that is killed, one that is stopped, and a ZooKeeper server that is killed, while others
- * write. A build runs {@link FailoverTest}, on one ZooKeeper server.
+ * Tests the common setup of three ZooKeeper servers and three brokers with a topic of three
+ * replicas. While producers write, a partition leader is killed, another is shut down, and the
+ * ZooKeeper leader is killed. The default build runs only {@link FailoverTest}, which uses one
+ * ZooKeeper server.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class ClusterOnEnsembleTest {
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;
@@ -44,7 +45,7 @@ class ClusterOnEnsembleTest {
 
   @ParameterizedTest
   @EnumSource
-  void losesNothingThatWasAcknowledged(EnsembleCast cast, @TempDir Path directory) {
+  void losesNoAcknowledgedRecords(EnsembleCast cast, @TempDir Path directory) {
     try (Members ensemble = new Members(directory)) {
       cast.start(ensemble, ensemble.ids());
       String connect =
@@ -97,7 +98,10 @@ class ClusterOnEnsembleTest {
     }
   }
 
-  /** The tool of 2.7 reads ZooKeeper or asks a broker, and shows the same. */
+  /**
+   * Asserts that the 2.7 topics tool prints the same partitions through ZooKeeper as through a
+   * broker.
+   */
   private static void assertDescribedAlike(MixedCluster cluster, int broker) {
     String describe = "--describe --topic t";
     assertEquals(

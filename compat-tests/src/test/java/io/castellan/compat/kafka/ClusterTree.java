@@ -12,19 +12,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What a cluster has in ZooKeeper, as lines that two clusters have in common which were treated
- * alike: one for each znode, and one for each value in its JSON, behind the keys that lead there.
+ * Normalizes a Kafka cluster's znodes into lines that are equal for two clusters that went through
+ * the same operations: one line per znode, and one per JSON value with its key path.
  */
 final class ClusterTree {
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** Values that are never the same, or follow from which broker a client happens to ask. */
+  /** JSON keys whose values differ on every run or depend on which broker the client contacted. */
   private static final Set<String> UNIQUE =
       Set.of("timestamp", "topic_id", "id", "block_start", "block_end", "broker");
 
-  /**
-   * Where brokers that are drawn by lot have the partitions of a topic that they make themselves.
-   */
+  /** Matches the replica assignment and leaders of internal topics, which are chosen at random. */
   private static final Pattern DRAWN =
       Pattern.compile(
           "/brokers/topics/__.* /(partitions/.*/\\d+|isr/\\d+|leader|leader_epoch) = .*");
@@ -34,9 +32,9 @@ final class ClusterTree {
   private ClusterTree() {}
 
   /**
-   * Reads what {@link io.castellan.compat.client.DumpZnodes} prints.
+   * Normalizes the output of {@link io.castellan.compat.client.DumpZnodes}.
    *
-   * @return in order of the paths
+   * @return the lines in path order
    */
   static List<String> lines(List<String> dumped) {
     List<String> lines = new ArrayList<>();

@@ -35,8 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The same directory, with transactions and every codec in it, compacted by stock and by ours:
- * segments, batches and records that are left are the same.
+ * Compacts copies of one log directory, with transactions and every codec, on Apache Kafka and on
+ * Castellan, and checks that the same segments, batches and records remain.
  */
 @ExtendWith(LeakCheck.class)
 class CompactionTest {
@@ -44,7 +44,7 @@ class CompactionTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final ToolRunner CLIENT = ToolRunner.withOwnClients(StockRelease.KAFKA_3_4_1);
 
-  /** Small segments that are compacted at once, whatever the topic. */
+  /** Broker config that gives every topic small segments and compacts them immediately. */
   private static final List<String> CLEANED =
       List.of(
           "log.cleanup.policy=compact",
@@ -58,7 +58,7 @@ class CompactionTest {
   }
 
   @Test
-  void leavesWhatStockLeaves(@TempDir Path root) throws Exception {
+  void compactionResultMatchesApacheKafka(@TempDir Path root) throws Exception {
     String seed = Long.toString(System.nanoTime());
     Path original = Files.createDirectory(root.resolve("original"));
     try (Pair stock = Pair.stock(original, List.of("log.cleaner.enable=false"))) {
@@ -71,14 +71,18 @@ class CompactionTest {
     List<List<String>> found = compactTwice(Pair::castellan, ours);
     assertEquals(expected.get(0), found.get(0), "first pass, seed " + seed);
     assertEquals(expected.get(1), found.get(1), "second pass, seed " + seed);
-    assertTrue(found.get(0).size() < before.size() / 2, "most went, seed " + seed);
-    assertTrue(found.get(1).size() < found.get(0).size(), "tombstones went, seed " + seed);
+    assertTrue(found.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
+    assertTrue(found.get(1).size() < found.get(0).size(), "tombstones were removed, seed " + seed);
   }
 
-  /** As they were kept for consumers of that age; only a broker before 3.0 still writes them. */
+  /**
+   * Covers the message formats that were kept for old consumers, which only brokers before 3.0 can
+   * write.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"0.9.0", "0.10.2"})
-  void leavesWhatStockLeavesOfAnOldFormat(String format, @TempDir Path root) throws Exception {
+  void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
+      throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     BiFunction<Path, List<String>, Pair> keeper =
         (path, lines) -> {
@@ -101,8 +105,9 @@ class CompactionTest {
     Path ours = copy(original, root.resolve("castellan"));
     List<String> expected = compactAndRead(keeper, theirs);
     assertEquals(expected, compactAndRead(Pair::castellan, ours));
-    assertTrue(recordCount(expected) < recordCount(before), "what was written again went");
-    assertEquals(expected, compactAndRead(keeper, ours), "when it is back");
+    assertTrue(recordCount(expected) < recordCount(before), "overwritten records were removed");
+    assertEquals(
+        expected, compactAndRead(keeper, ours), "after Apache Kafka reopened the directory");
   }
 
   private static void write(ToolRunner client, Pair servers, String codec) {
@@ -119,7 +124,7 @@ class CompactionTest {
     return dump.stream().filter(line -> line.startsWith("  record")).count();
   }
 
-  /** What the files hold when they are compacted, and what a consumer is given of it. */
+  /** Compacts the log, then returns its contents on disk followed by what a consumer reads. */
   private static List<String> compactAndRead(
       BiFunction<Path, List<String>, Pair> start, Path directory) throws IOException {
     Path partition = partition(directory);
@@ -139,7 +144,10 @@ class CompactionTest {
     }
   }
 
-  /** What is left after one pass, and after another one that finds every horizon passed. */
+  /**
+   * Returns the log's contents after one cleaner pass, and after a second pass in which every
+   * delete horizon has passed.
+   */
   private static List<List<String>> compactTwice(
       BiFunction<Path, List<String>, Pair> start, Path directory) throws Exception {
     List<List<String>> left = new ArrayList<>();
@@ -168,7 +176,10 @@ class CompactionTest {
     return directory.resolve("kafka").resolve("logs").resolve(TOPIC + "-0");
   }
 
-  /** All but the active segment is clean once the checkpoint has come to its base. */
+  /**
+   * Waits until the cleaner checkpoint reaches the active segment's base offset, at which point all
+   * older segments are clean.
+   */
   private static void awaitCompaction(Path partition) {
     Path checkpoint = partition.resolveSibling("cleaner-offset-checkpoint");
     Waiting.until(
@@ -188,7 +199,7 @@ class CompactionTest {
     }
   }
 
-  /** Everything that a reader can tell, but for the moment of a horizon. */
+  /** Returns every field that a consumer can observe, except the exact delete horizon. */
   private static List<String> dump(Path partition) throws IOException {
     List<String> lines = new ArrayList<>();
     for (Path segment : segments(partition)) {

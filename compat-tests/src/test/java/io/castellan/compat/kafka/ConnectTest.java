@@ -26,11 +26,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Kafka Connect takes the lines of a file through a topic to another file, while its workers and
- * the broker are killed. Takes minutes, so it runs in the full matrix only.
+ * Tests that Kafka Connect copies a file through a topic to another file while its workers and the
+ * broker are killed. It takes minutes, so it runs only in the full matrix.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class ConnectTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String TOPIC = "lines";
@@ -60,7 +60,7 @@ class ConnectTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#connect")
-  void workersGoOnForEachOther(StockRelease release) throws IOException {
+  void distributedWorkersSurviveWorkerAndBrokerFailures(StockRelease release) throws IOException {
     try (ServerProcess zooKeeper =
         CastellanProcess.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort)) {
       ServerProcess broker = startBroker();
@@ -78,7 +78,7 @@ class ConnectTest {
         workers.worker(first).kill();
         write();
         awaitArrival(workers);
-        assertNotEquals(first, workers.workerOf("source"), "who reads the file now");
+        assertNotEquals(first, workers.workerOf("source"), "the worker that runs the source task");
 
         workers.start(first);
         write();
@@ -88,7 +88,7 @@ class ConnectTest {
         awaitArrival(workers);
         Map<Integer, List<String>> values = clerk.values(bootstrap, TOPIC);
         if (release.isAtLeast(3, 4)) { // KIP-618
-          assertEquals(Map.of(0, lines()), values, "each line once in the topic");
+          assertEquals(Map.of(0, lines()), values, "each line is in the topic exactly once");
         }
       } finally {
         broker.close();
@@ -99,7 +99,7 @@ class ConnectTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#connect")
-  void aWorkerAloneGoesOnWhereItStopped(StockRelease release) throws IOException {
+  void standaloneWorkerResumesAfterRestart(StockRelease release) throws IOException {
     Path own = directory.resolve("worker");
     List<Map<String, String>> connectors =
         List.of(ConnectWorkers.source(in, TOPIC), ConnectWorkers.sink(out, TOPIC));
@@ -130,7 +130,7 @@ class ConnectTest {
         "transaction.abort.timed.out.transaction.cleanup.interval.ms=1000");
   }
 
-  /** More lines in the file that is read. */
+  /** Appends lines to the source file. */
   private void write() throws IOException {
     List<String> more =
         IntStream.range(written, written + LINES).mapToObj(i -> "line " + i).toList();
@@ -158,7 +158,10 @@ class ConnectTest {
     }
   }
 
-  /** Until all lines have arrived, in order; a sink that was killed may repeat some. */
+  /**
+   * Waits until all lines are in the sink file in order. A sink that was killed may have repeated
+   * some.
+   */
   private void awaitArrival() {
     List<String> expected = lines();
     Waiting.until(

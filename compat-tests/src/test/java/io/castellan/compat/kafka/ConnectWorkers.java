@@ -21,9 +21,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Workers of Kafka Connect that share its connectors, and a user of their REST interface. */
+/** A cluster of distributed Kafka Connect workers, with a client for their REST API. */
 final class ConnectWorkers implements AutoCloseable {
-  /** How a worker's records look, alone or among others. */
+  /** The config of both standalone and distributed workers. */
   private static final List<String> FORMAT =
       List.of(
           "key.converter=org.apache.kafka.connect.storage.StringConverter",
@@ -41,12 +41,12 @@ final class ConnectWorkers implements AutoCloseable {
           "status.storage.topic=connect-status",
           "status.storage.replication.factor=1",
           "status.storage.partitions=1",
-          // Sources write in transactions, since 3.3.
+          // Source connectors write in transactions, from Kafka 3.3 on.
           "exactly.once.source.support=enabled",
-          // Who is dead is missed soon, and hardly waited for.
+          // Detect a dead worker quickly.
           "session.timeout.ms=6000",
           "heartbeat.interval.ms=500",
-          // KAFKA-15693: with 0 a leader before 3.5.2 never gives a dead worker's tasks to others.
+          // KAFKA-15693: with 0, a leader before 3.5.2 never reassigns a dead worker's tasks.
           "scheduled.rebalance.max.delay.ms=3000");
 
   private static final Pattern TASK =
@@ -59,7 +59,9 @@ final class ConnectWorkers implements AutoCloseable {
   private final Map<Integer, ServerProcess> workers = new TreeMap<>();
 
   /**
-   * @param directory where each has a subdirectory
+   * Creates the cluster without starting a worker.
+   *
+   * @param directory the parent of the workers' directories
    */
   ConnectWorkers(StockRelease release, String bootstrap, Path directory) {
     this.release = release;
@@ -67,14 +69,14 @@ final class ConnectWorkers implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Starts another worker; returns its port, by which it is known. */
+  /** Starts a new worker and returns its port, which identifies it. */
   int start() {
     int port = Ports.free();
     start(port);
     return port;
   }
 
-  /** Starts a worker again. */
+  /** Starts or restarts the worker with the given port. */
   void start(int port) {
     List<String> settings = settings(bootstrap, port);
     settings.addAll(SHARED);
@@ -89,9 +91,9 @@ final class ConnectWorkers implements AutoCloseable {
   }
 
   /**
-   * Starts a worker that is alone and keeps its offsets in a file.
+   * Starts a standalone worker that stores its offsets in a file.
    *
-   * @param connectors the settings of each
+   * @param connectors the config of each connector
    */
   static ServerProcess alone(
       StockRelease release,
@@ -136,7 +138,9 @@ final class ConnectWorkers implements AutoCloseable {
     }
   }
 
-  /** Reads lines of a file into a topic that it makes. */
+  /**
+   * Returns the config of a source connector that copies a file's lines to a topic that it creates.
+   */
   static Map<String, String> source(Path file, String topic) {
     return Map.of(
         "name", "source",
@@ -148,7 +152,7 @@ final class ConnectWorkers implements AutoCloseable {
         "topic.creation.default.replication.factor", "1");
   }
 
-  /** Writes what is in a topic to a file. */
+  /** Returns the config of a sink connector that copies a topic to a file. */
   static Map<String, String> sink(Path file, String topic) {
     return Map.of(
         "name", "sink",
@@ -158,7 +162,7 @@ final class ConnectWorkers implements AutoCloseable {
         "topics", topic);
   }
 
-  /** Makes a connector, by whichever worker. */
+  /** Creates a connector through any live worker. */
   void create(Map<String, String> connector) throws IOException {
     String json =
         connector.entrySet().stream()
@@ -172,14 +176,17 @@ final class ConnectWorkers implements AutoCloseable {
                 .PUT(HttpRequest.BodyPublishers.ofString(json)));
   }
 
-  /** Which worker runs a connector's only task, or 0. */
+  /**
+   * Returns the port of the worker that runs the connector's only task, or 0 if there is none or it
+   * has failed.
+   */
   int workerOf(String connector) throws IOException {
     String status = send("/connectors/" + connector + "/status", HttpRequest.Builder::GET);
     Matcher task = TASK.matcher(status);
     return status.contains("FAILED") || !task.find() ? 0 : Integer.parseInt(task.group(1));
   }
 
-  /** Something that makes a request of its address. */
+  /** Sets the HTTP method and body of a request. */
   private interface Method {
     HttpRequest.Builder of(HttpRequest.Builder address);
   }
@@ -216,7 +223,7 @@ final class ConnectWorkers implements AutoCloseable {
     return worker;
   }
 
-  /** What all of them have logged. */
+  /** Returns the combined log output of all workers. */
   String output() {
     return workers.values().stream().map(ServerProcess::output).collect(Collectors.joining("\n"));
   }

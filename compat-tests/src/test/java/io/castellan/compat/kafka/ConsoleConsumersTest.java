@@ -14,14 +14,17 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console consumers of 2.7 and of 4.4, each with its own protocol, on one broker. */
+/**
+ * Tests that the 2.7 console consumer (classic protocol) and the 4.4 console consumer (KIP-848
+ * protocol) can take turns in one group.
+ */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class ConsoleConsumersTest {
   private static final String READ = "--topic t --group g --from-beginning --max-messages 1";
 
   @Test
-  void eachGoesOnWhereTheOtherHasStopped(@TempDir Path directory) {
+  void classicAndConsumerProtocolsResumeFromEachOthersOffsets(@TempDir Path directory) {
     try (Pair ours = Pair.castellan(directory, List.of());
         Clerk old = new Clerk(StockRelease.KAFKA_2_7_2);
         Clerk modern = new Clerk(StockRelease.KAFKA_4_4_0)) {

@@ -29,8 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Brokers with a listener for what they and their controller have to say to one another (KIP-291).
- * With stock brokers all must have it before {@code control.plane.listener.name} names it for any.
+ * Tests the control plane listener, which separates traffic between the controller and the brokers
+ * (KIP-291). With Apache Kafka brokers, every broker must have the listener before any sets {@code
+ * control.plane.listener.name}.
  */
 @ExtendWith(LeakCheck.class)
 class ControlPlaneTest {
@@ -45,7 +46,10 @@ class ControlPlaneTest {
           "listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROL:PLAINTEXT",
           "inter.broker.listener.name=BROKERS");
 
-  /** What a broker knows of the listener. */
+  /**
+   * Whether a broker lacks the listener, only opens it, or also names it in {@code
+   * control.plane.listener.name}.
+   */
   enum Use {
     NONE,
     HAS,
@@ -53,22 +57,29 @@ class ControlPlaneTest {
   }
 
   /**
-   * Who is who. Broker 0 is the controller, broker 1 leads, broker 2 follows.
+   * The brokers of a test cluster. Broker 0 is the controller, broker 1 the partition leader and
+   * broker 2 a follower.
    *
-   * @param kinds O for one of ours, S for a stock one
+   * @param kinds one letter per broker: O for Castellan, S for Apache Kafka
    */
   record Cast(String kinds, StockRelease stock, List<Use> uses) {
     boolean isStock(int id) {
       return kinds.charAt(id) == 'S';
     }
 
-    /** Whether one speaks to another where nobody else is heard. */
+    /**
+     * Returns whether one broker sends its controller traffic to the other's control plane
+     * listener.
+     */
     boolean meetApart(int from, int to) {
       return uses.get(from) == Use.NAMES && uses.get(to) != Use.NONE;
     }
   }
 
-  /** A sample in every build: brokers of ours, of which one does not have the listener yet. */
+  /**
+   * Returns the layouts to test. The default build uses only Castellan brokers, one of which does
+   * not have the listener yet.
+   */
   static List<Cast> casts() {
     List<Cast> casts = new ArrayList<>();
     casts.add(new Cast("OOO", STOCK, List.of(Use.NAMES, Use.NAMES, Use.NONE)));
@@ -88,7 +99,10 @@ class ControlPlaneTest {
     return casts;
   }
 
-  /** What came to a broker, by its listener for controllers and by that for brokers. */
+  /**
+   * The requests that a broker received on its control plane listener and on its inter-broker
+   * listener.
+   */
   private record Heard(RequestLog control, RequestLog data) {
     Heard() {
       this(new RequestLog(), new RequestLog());
@@ -108,8 +122,8 @@ class ControlPlaneTest {
   }
 
   @ParameterizedTest
-  @MethodSource("casts")
-  void controllersAndBrokersMeetThereAndNowhereElse(Cast cast, @TempDir Path directory) {
+  @MethodSource("layouts")
+  void controllerTrafficUsesOnlyControlPlaneListener(Cast cast, @TempDir Path directory) {
     int port = Ports.free();
     List<Heard> heard = List.of(new Heard(), new Heard(), new Heard());
     try (ServerProcess zooKeeper =
@@ -137,7 +151,10 @@ class ControlPlaneTest {
     }
   }
 
-  /** The life of a topic, in which the controller and the leader have something to say. */
+  /**
+   * Creates a topic, restarts a follower and deletes the topic, so that both the controller and the
+   * leader send requests.
+   */
   private static void use(MixedCluster cluster, Runnable startFollower) {
     cluster.run(1, StockTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
     cluster.awaitInSync("t", 3, PARTITIONS);
@@ -147,7 +164,7 @@ class ControlPlaneTest {
       cluster.awaitInSync("t", 2, PARTITIONS);
       records.awaitMore(100);
       startFollower.run();
-      cluster.awaitInSync("t", 3, PARTITIONS); // which the leader asks for
+      cluster.awaitInSync("t", 3, PARTITIONS); // the leader sends AlterPartition
       records.endAndCheck();
     }
     cluster.run(2, StockTool.TOPICS, "--delete --topic t");
@@ -159,7 +176,10 @@ class ControlPlaneTest {
                 .noneMatch(id -> ReplicaFiles.isThere(cluster.directory(id), "t-0")));
   }
 
-  /** Those for brokers are reached by ways that are listened to. */
+  /**
+   * Returns the listener config. The inter-broker and control plane listeners are advertised
+   * through proxies that record requests.
+   */
   private static String[] listeners(Use use, int clients, Heard heard) {
     int brokers = Ports.free();
     int control = Ports.free();

@@ -32,12 +32,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A broker of ours is the controller of stock ones. */
+/** Tests a Castellan broker as the controller of Apache Kafka brokers. */
 @ExtendWith(LeakCheck.class)
 class ControllerOfStockTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Groups outlive a broker, too; high watermarks are written down once, when a broker starts. */
+  /**
+   * Replicates the offsets topic so that groups survive a broker failure, and checkpoints high
+   * watermarks only once, at startup.
+   */
   private static final List<String> LINES =
       List.of(
           "zookeeper.session.timeout.ms=3000",
@@ -45,7 +48,8 @@ class ControllerOfStockTest {
           "replica.high.watermark.checkpoint.interval.ms=600000");
 
   /**
-   * Older protocols have other forms of all requests, and leaders that write the ISR themselves.
+   * Older inter-broker protocols use other versions of all controller requests, and their leaders
+   * write the ISR to ZooKeeper themselves.
    */
   static List<String> protocols() {
     return Matrix.isFull() ? List.of("3.4", "2.3", "0.11.0") : List.of("3.4");
@@ -53,10 +57,10 @@ class ControllerOfStockTest {
 
   @ParameterizedTest
   @MethodSource("protocols")
-  void leadsThemThroughTheLifeOfATopic(String protocol, @TempDir Path directory)
+  void managesApacheBrokersThroughTopicLifecycle(String protocol, @TempDir Path directory)
       throws IOException {
     List<String> lines = new ArrayList<>(LINES);
-    if (!protocol.equals("3.4")) { // which ours finds out by asking
+    if (!protocol.equals("3.4")) { // Castellan detects 3.4 by itself
       lines.add("inter.broker.protocol.version=" + protocol);
     }
     int port = Ports.free();
@@ -82,7 +86,7 @@ class ControllerOfStockTest {
       cluster.awaitDescribed(
           0, "t", "Leader: 2 Replicas: 1,2 Isr: 2", "Leader: 2 Replicas: 2,1 Isr: 2");
       produceAndConsume(cluster, 2, 2);
-      // What broker 1 has of it goes when that is back.
+      // Broker 1 deletes its replica when it comes back.
       cluster.run(0, StockTool.TOPICS, "--delete --topic gone");
       assertTrue(holds(cluster.directory(1), "gone-0"));
       one = cluster.startStock(1, StockRelease.KAFKA_3_4_1);
@@ -106,8 +110,9 @@ class ControllerOfStockTest {
   }
 
   /**
-   * A broker that is asked to stop waits for a while when nobody can take over all that it leads.
-   * Of what others lead already it must take nothing more: that would be lost.
+   * A broker in controlled shutdown keeps retrying while some of its partitions have no other
+   * replica to take over. Meanwhile it must reject writes to partitions that have already moved,
+   * because they would be lost.
    */
   private static void leavesWhatOthersLead(
       MixedCluster cluster, ServerProcess one, ServerProcess two) throws IOException {
@@ -122,7 +127,10 @@ class ControllerOfStockTest {
     stopping.join();
   }
 
-  /** Sends one record to a broker, whoever leads, and returns the error. */
+  /**
+   * Produces one record to the given broker, whether or not it is the leader, and returns the error
+   * code.
+   */
   private static short produce(int port, String topic) throws IOException {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records).append(1, null, new byte[10]).finish();
@@ -138,8 +146,9 @@ class ControllerOfStockTest {
   }
 
   /**
-   * It writes down those of the partitions that it hears of first, and lets all others begin at 0.
-   * One that waits for a leader is not to be told of before the others.
+   * Apache Kafka checkpoints only the partitions in the first LeaderAndIsr request, and resets the
+   * high watermarks of all others to 0. The controller must therefore not send a leaderless
+   * partition ahead of the rest.
    */
   private static void assertKeepsHighWatermarks(Path directory) {
     Path file = directory.resolve("logs").resolve("replication-offset-checkpoint");
@@ -153,7 +162,10 @@ class ControllerOfStockTest {
     }
   }
 
-  /** A partition moves to our broker, which leads it when the other replica's stops. */
+  /**
+   * Reassigns a partition to the Castellan broker, which becomes its leader when the other
+   * replica's broker stops.
+   */
   private static ServerProcess movesAndStops(MixedCluster cluster, ServerProcess two) {
     move(
         cluster,

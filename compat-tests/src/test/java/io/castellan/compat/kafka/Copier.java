@@ -11,24 +11,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A library whose clients copy in transactions, each in a process of its own. */
+/** Starts consume-transform-produce clients of one client library, each in its own process. */
 @FunctionalInterface
 interface Copier {
   /**
    * Starts a client.
    *
-   * @param arguments of {@link CopyInTransactions}
-   * @param directory where it runs and logs
+   * @param arguments the arguments of {@link CopyInTransactions}
+   * @param directory the client's working and log directory
    */
   ServerProcess start(List<String> arguments, Path directory);
 
-  /** Stock's library for Java. */
+  /** Returns a launcher for Apache Kafka's Java client. */
   static Copier of(StockRelease release) {
     return (arguments, directory) ->
         StockServers.program(release, CopyInTransactions.class, arguments, directory);
   }
 
-  /** The library for C, by its binding for Python; skips the test where it is not installed. */
+  /**
+   * Returns a launcher for librdkafka through its Python binding. Skips the test if that is not
+   * installed.
+   */
   static Copier librdkafka() throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import confluent_kafka")

@@ -15,9 +15,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members of one KIP-848 group by the hundred: each sends heartbeats when it was told to, and does
- * what it is told at once. Some share a connection and a thread, so that the machine is not the
- * limit.
+ * Simulates hundreds of members of one KIP-848 consumer group. Each heartbeats at the interval that
+ * the coordinator sets and accepts its assignment immediately. Several members share a connection
+ * and a thread, so that the test machine is not the bottleneck.
  */
 final class Crowd implements AutoCloseable {
   private static final int MEMBERS_OF_A_THREAD = 10;
@@ -36,7 +36,7 @@ final class Crowd implements AutoCloseable {
     this.topic = topic;
   }
 
-  /** So many more join. */
+  /** Adds the given number of members. */
   void join(int count) {
     int first = threads.size() * MEMBERS_OF_A_THREAD;
     for (int i = 0; i < count; i += MEMBERS_OF_A_THREAD) {
@@ -50,7 +50,10 @@ final class Crowd implements AutoCloseable {
     }
   }
 
-  /** Whether so many members read, and so many partitions altogether. */
+  /**
+   * Returns whether exactly this many members have partitions, and this many partitions are
+   * assigned in total.
+   */
   boolean shares(int members, int partitions) throws Exception {
     Exception failed = failure;
     if (failed != null) {
@@ -60,12 +63,12 @@ final class Crowd implements AutoCloseable {
         && holdings.values().stream().mapToInt(count -> count).sum() == partitions;
   }
 
-  /** How many members read how many partitions. */
+  /** Returns a histogram of the members by number of assigned partitions. */
   @Override
   public String toString() {
     Map<Integer, Integer> shares = new TreeMap<>();
     holdings.values().forEach(count -> shares.merge(count, 1, Integer::sum));
-    return "members by partitions: " + shares;
+    return "members by partition count: " + shares;
   }
 
   private void run(List<Member> members) {

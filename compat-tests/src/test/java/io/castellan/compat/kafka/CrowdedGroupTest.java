@@ -17,7 +17,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A thousand members of one KIP-848 group, and a hundred more: how soon each has its share. */
+/**
+ * Measures how long a KIP-848 group takes to assign partitions to a thousand members, and then to a
+ * hundred more.
+ */
 @ExtendWith(LeakCheck.class)
 class CrowdedGroupTest {
   private static final Logger log = LoggerFactory.getLogger(CrowdedGroupTest.class);
@@ -26,11 +29,11 @@ class CrowdedGroupTest {
   private static final int MORE = 100;
   private static final int PARTITIONS = 2000;
 
-  /** How long it took. */
+  /** The time until the initial members were assigned, and the time of the following rebalance. */
   private record Times(Duration joined, Duration shared) {}
 
   @Test
-  void aThousandMembersHaveTheirShareAsSoonAsInStock() throws Exception {
+  void assignsThousandMembersAtLeastAsFastAsApacheKafka() throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     try (Workspace workspace = new Workspace("crowd")) {
       Times ours;
@@ -42,10 +45,14 @@ class CrowdedGroupTest {
           Pair.kraft(StockRelease.KAFKA_4_4_0, workspace.directory("stock"), Jvm.LIGHT)) {
         stock = measure(servers);
       }
-      log.info("group of {} members ours={} stock={}", MEMBERS, ours, stock);
+      log.info(
+          "Assignment times for a group of {} members castellan={} apache={}",
+          MEMBERS,
+          ours,
+          stock);
       assertTrue(
           ours.joined.plus(ours.shared).compareTo(stock.joined.plus(stock.shared)) <= 0,
-          () -> "ours: " + ours + ", stock: " + stock);
+          () -> "Castellan: " + ours + ", Apache Kafka: " + stock);
     }
   }
 
@@ -70,7 +77,10 @@ class CrowdedGroupTest {
 
   private static void await(Crowd crowd, int members) {
     try {
-      Waiting.until(members + " share", LIMIT, () -> crowd.shares(members, PARTITIONS));
+      Waiting.until(
+          members + " members to be assigned partitions",
+          LIMIT,
+          () -> crowd.shares(members, PARTITIONS));
     } catch (IllegalStateException never) {
       throw new AssertionError(crowd.toString(), never);
     }

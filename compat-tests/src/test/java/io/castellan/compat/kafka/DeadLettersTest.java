@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What share groups give up is kept as 4.4.0 keeps it (KIP-1191). */
+/**
+ * Tests that share groups write undeliverable records to a dead-letter topic as Apache Kafka 4.4.0
+ * does (KIP-1191).
+ */
 @ExtendWith(LeakCheck.class)
 class DeadLettersTest {
   private static final List<String> LINES =
@@ -23,7 +26,10 @@ class DeadLettersTest {
           "share.coordinator.state.topic.min.isr=1",
           "share.coordinator.state.topic.num.partitions=3");
 
-  /** With the group's wishes for the topic's name, which may be refused. */
+  /**
+   * The expected output, starting with the results of setting valid and invalid dead-letter topic
+   * names.
+   */
   private static final String STORY =
       """
       '__dlq': org.apache.kafka.common.errors.InvalidConfigurationException: \
@@ -55,7 +61,7 @@ class DeadLettersTest {
       """;
 
   @Test
-  void recordsThatAreGivenUpAreKept(@TempDir Path directory) {
+  void undeliverableRecordsGoToDeadLetterTopic(@TempDir Path directory) {
     try (Pair ours = Pair.castellan(directory, LINES);
         Clerk clerk = new Clerk(StockRelease.KAFKA_4_4_0)) {
       assertEquals(
@@ -66,7 +72,7 @@ class DeadLettersTest {
   }
 
   @Test
-  void stockDoesTheSame(@TempDir Path directory) {
+  void apacheKafkaProducesSameTranscript(@TempDir Path directory) {
     if (Matrix.isFull()) {
       try (Pair stock = Pair.kraft(StockRelease.KAFKA_4_4_0, directory, Jvm.LIGHT);
           Clerk clerk = new Clerk(StockRelease.KAFKA_4_4_0)) {

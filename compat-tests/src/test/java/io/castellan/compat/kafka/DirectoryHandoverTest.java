@@ -30,20 +30,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The directories of a ZooKeeper and of a broker on it pass between stock and ours, both ways, with
- * equal records and committed offsets.
+ * Tests that ZooKeeper and broker data directories can move between Apache and Castellan in both
+ * directions with the same records and committed offsets.
  */
 @ExtendWith(LeakCheck.class)
 class DirectoryHandoverTest {
   private static final List<String> TOPICS =
       List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");
 
-  /** Each is also the name of a topic. */
+  /** Each codec name is also used as a topic name. */
   private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
 
   private static final int RECORDS = 1_500;
 
-  /** Several segments a partition; a broker that was killed is soon forgotten. */
+  /** Gives each partition several segments, and expires a killed broker's session quickly. */
   private static final List<String> BROKER =
       List.of("log.segment.bytes=50000", "zookeeper.session.timeout.ms=4000");
 
@@ -55,7 +55,7 @@ class DirectoryHandoverTest {
   }
 
   @Test
-  void opensWhatStockWroteAndHandsItBack(@TempDir Path directory) {
+  void opensApacheDirectoriesAndApacheReopensThem(@TempDir Path directory) {
     createTopics(Pair::stock, directory);
     String written = fillAndList(Pair::stock, directory);
     assertEquals(written, list(Pair::castellan, directory));
@@ -66,7 +66,9 @@ class DirectoryHandoverTest {
         more.lines().filter(line -> line.contains(" epoch ")).count());
   }
 
-  /** Stock 3.4.1 opens what ours wrote in the other test. */
+  /**
+   * Returns the Apache releases to test. Another test already covers 3.4.1 in the default build.
+   */
   static List<StockRelease> receivers() {
     return Matrix.isFull()
         ? List.of(StockRelease.KAFKA_2_7_2, StockRelease.KAFKA_3_4_1)
@@ -75,7 +77,8 @@ class DirectoryHandoverTest {
 
   @ParameterizedTest
   @MethodSource("receivers")
-  void handsADirectoryOfItsOwnToStock(StockRelease release, @TempDir Path directory) {
+  void apacheKafkaOpensDirectoriesCreatedByCastellan(
+      StockRelease release, @TempDir Path directory) {
     BiFunction<Path, List<String>, Pair> stock = (path, lines) -> Pair.stock(release, path, lines);
     createTopics(Pair::castellan, directory);
     String written = fillAndList(Pair::castellan, directory);
@@ -85,9 +88,9 @@ class DirectoryHandoverTest {
     assertTrue(more.contains("plain-2 end 1000 committed 216 'by fill'"), more::toString);
   }
 
-  /** All that was acknowledged is there, and what is half written is not in the way. */
+  /** All acknowledged records must be present, and partial writes must not prevent startup. */
   @Test
-  void opensWhatStandsThereAfterAKill(@TempDir Path directory) {
+  void opensDirectoriesAfterUncleanShutdown(@TempDir Path directory) {
     if (Matrix.isFull()) {
       createTopics(Pair::stock, directory);
       String written = fillAndKill(Pair::stock, directory);
@@ -98,11 +101,13 @@ class DirectoryHandoverTest {
     }
   }
 
-  /** Only a broker before 3.0 still writes them; ours adds batches of today's format behind. */
+  /**
+   * Only brokers before 3.0 write these formats. Castellan appends batches in the current format
+   * after them.
+   */
   @ParameterizedTest
   @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
-  void opensOldFormatsInEveryCodecAndHandsThemBack(
-      String format, boolean killed, @TempDir Path directory) {
+  void swapsOldMessageFormatsInEveryCodec(String format, boolean killed, @TempDir Path directory) {
     Assumptions.assumeTrue(Matrix.isFull());
     List<String> old = new ArrayList<>(BROKER);
     old.add("log.message.format.version=" + format);
@@ -132,9 +137,9 @@ class DirectoryHandoverTest {
     }
   }
 
-  /** As they stand where an upgrade from 0.10 was not finished. */
+  /** Such offsets exist in clusters that never finished an upgrade from 0.10. */
   @Test
-  void knowsOffsetsFromBeforeThereWereBatches(@TempDir Path directory) {
+  void loadsCommittedOffsetsInPre011MessageFormat(@TempDir Path directory) {
     if (Matrix.isFull()) {
       List<String> old =
           List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
@@ -183,7 +188,10 @@ class DirectoryHandoverTest {
     }
   }
 
-  /** A broker that was killed has its id until its session ends, and no other one starts. */
+  /**
+   * Kills both servers, then runs ZooKeeper until the broker's session expires, because no broker
+   * with that id can start before then.
+   */
   private static void kill(Pair servers, Path directory) {
     servers.kafka().kill();
     servers.zooKeeper().kill();

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Compares the broker keys that may change at run time with the lists in Apache Kafka's jars. */
+/**
+ * Compares Castellan's dynamically updatable broker configs with the lists in Apache Kafka's jars.
+ */
 class DynamicKeyListTest {
   @Test
-  void theSameKeysAreDynamicInTheSameScope() throws Exception {
+  void dynamicConfigsAndUpdateModesMatchApacheKafka() throws Exception {
     Map<String, String> apache =
         updateModes(StockRelease.KAFKA_3_9_2, "kafka.server.DynamicBrokerConfig$");
     apache.putAll(
@@ -49,7 +51,7 @@ class DynamicKeyListTest {
         new URLClassLoader(jars.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
       thread.setContextClassLoader(loader);
       Class<?> type = loader.loadClass(className);
-      // A Scala object is the one instance of its class.
+      // A Scala object is a singleton stored in MODULE$.
       Object instance = className.endsWith("$") ? type.getField("MODULE$").get(null) : null;
       Map<?, ?> modes = (Map<?, ?>) type.getMethod("dynamicConfigUpdateModes").invoke(instance);
       Map<String, String> copy = new TreeMap<>();

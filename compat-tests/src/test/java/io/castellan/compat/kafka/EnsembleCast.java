@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Whose servers the ensemble is made of, and whose the brokers are. */
+/** Selects Castellan or Apache for the ZooKeeper ensemble and for the brokers. */
 enum EnsembleCast {
   ALL_OURS(null, null),
   OURS_ON_STOCK(StockRelease.ZOOKEEPER_3_6_3, null),

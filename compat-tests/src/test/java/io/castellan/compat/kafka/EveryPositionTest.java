@@ -28,13 +28,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Brokers of ours and stock ones in every position: as the controller, leading, following. Leaders
- * are killed and stopped, partitions move away and back, a topic is deleted, while producers go on;
- * nothing is lost, and the replicas are the same to the byte. Takes many minutes, so a build runs
- * {@link ReplicaAmongStockTest} and {@link ControllerOfStockTest} only.
+ * Tests Castellan and Apache Kafka brokers in every role: controller, leader and follower. While
+ * producers write, leaders are killed and shut down, partitions are reassigned and moved back, and
+ * a topic is deleted. No record may be lost, and the replicas must be byte-identical. It takes many
+ * minutes, so the default build runs only {@link ReplicaAmongStockTest} and {@link
+ * ControllerOfStockTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class EveryPositionTest {
   private static final long PROGRESS = 200;
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -45,8 +46,8 @@ class EveryPositionTest {
           "offsets.topic.replication.factor=3");
 
   /**
-   * The replicas of each partition. Brokers 0 and 1 are of the controller's kind, 2 and 3 of the
-   * other; 1 and 2 lead one of either kind each.
+   * The replicas of each partition. Brokers 0 and 1 run the controller's implementation, and 2 and
+   * 3 the other one. Brokers 1 and 2 each lead one follower of either implementation.
    */
   private static final List<List<Integer>> HOME =
       List.of(List.of(1, 0), List.of(1, 2), List.of(2, 1), List.of(2, 3));
@@ -55,10 +56,10 @@ class EveryPositionTest {
       List.of(List.of(2, 3), List.of(0, 3), List.of(3, 0), List.of(0, 1));
 
   /**
-   * Who is who.
+   * The brokers of a test cluster.
    *
-   * @param stock the release of the stock brokers
-   * @param oursControls whether the controller is ours
+   * @param stock the release of the Apache Kafka brokers
+   * @param oursControls whether the controller is a Castellan broker
    */
   record Cast(StockRelease stock, boolean oursControls) {
     ServerProcess start(MixedCluster cluster, int id) {
@@ -83,8 +84,8 @@ class EveryPositionTest {
   }
 
   @ParameterizedTest
-  @MethodSource("casts")
-  void losesNothingInAny(Cast cast, @TempDir Path directory) {
+  @MethodSource("layouts")
+  void losesNoRecordsWithEitherImplementationInAnyRole(Cast cast, @TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -105,7 +106,8 @@ class EveryPositionTest {
             records.awaitMore(PROGRESS);
             brokers.put(leader, cast.start(cluster, leader));
             cluster.awaitInSync("t", 2, HOME.size());
-            cluster.awaitInSync("gone", 2, HOME.size()); // or its preferred leaders are refused
+            // or the preferred leader election fails
+            cluster.awaitInSync("gone", 2, HOME.size());
             cluster.run(
                 0, StockTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
             awaitAt(cluster, "t", HOME);
@@ -152,7 +154,7 @@ class EveryPositionTest {
     return ids.stream().map(String::valueOf).collect(Collectors.joining(separator));
   }
 
-  /** Waits until each partition is where it belongs, and led by the first. */
+  /** Waits until each partition has the given replicas and the first one is its leader. */
   private static void awaitAt(MixedCluster cluster, String topic, List<List<Integer>> places) {
     cluster.awaitDescribed(
         3,
@@ -182,7 +184,7 @@ class EveryPositionTest {
     }
     cluster.run(3, StockTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
     Waiting.until(
-        "partitions to have moved to " + places,
+        "partitions to be reassigned to " + places,
         LIMIT,
         () ->
             !cluster

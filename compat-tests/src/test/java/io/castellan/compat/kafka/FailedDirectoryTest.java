@@ -29,15 +29,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * One of two log directories vanishes under a broker, is missing when it starts again, and comes
- * back: stock and ours serve the same of their topics all the while.
+ * Tests that Castellan and Apache Kafka serve the same topics when one of two log directories
+ * disappears under a running broker, is still missing at restart, and then returns.
  */
 @ExtendWith(LeakCheck.class)
 class FailedDirectoryTest {
   private static final String FAILURE = "directory offline|partition offline|not served|refused";
 
   @Test
-  void servesWhatStockServes(@TempDir Path root) throws Exception {
+  void servesSameTopicsAsApacheKafka(@TempDir Path root) throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     try (ToolRunner client = ToolRunner.withOwnClients(StockRelease.KAFKA_3_9_2)) {
       List<String> expected =
@@ -51,11 +51,14 @@ class FailedDirectoryTest {
     }
   }
 
-  /** In one cluster, where whichever broker is the controller has another one lead. */
+  /**
+   * In a mixed cluster, the controller of either implementation must move leadership away from the
+   * failed directory.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void anotherLeadsWhateverBrokerControls(boolean oursControls, @TempDir Path root)
-      throws Exception {
+  void leadershipMovesOffFailedDirectoryWithEitherController(
+      boolean oursControls, @TempDir Path root) throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     String a = Files.createDirectory(root.resolve("a")).toString();
     String b = Files.createDirectory(root.resolve("b")).toString();
@@ -81,7 +84,7 @@ class FailedDirectoryTest {
       other.expectComplaint(FAILURE);
       Path failing = root.resolve(Files.exists(root.resolve("a/t-0")) ? "a" : "b");
       Files.move(failing, root.resolve("gone"));
-      produce(cluster); // or nobody would notice
+      produce(cluster); // a write is needed to detect the failure
       cluster.awaitDescribed(
           0, "t", "Leader: 0 Replicas: 1,0 Isr: 0", "Leader: 1 Replicas: 1,0 Isr: 1,0");
       cluster.awaitDescribed(

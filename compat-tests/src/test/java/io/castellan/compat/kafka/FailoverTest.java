@@ -15,7 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Brokers are killed at random while others write, and nothing of what they were promised goes. */
+/**
+ * Kills brokers at random while producers write, and checks that no acknowledged record is lost.
+ */
 @ExtendWith(LeakCheck.class)
 class FailoverTest {
   private static final StockRelease STOCK = StockRelease.KAFKA_3_4_1;
@@ -29,7 +31,10 @@ class FailoverTest {
           "offsets.topic.replication.factor=3",
           "offsets.topic.num.partitions=3");
 
-  /** Who is who, and which of them are killed. */
+  /**
+   * The implementation of each broker (O for Castellan, S for Apache Kafka), and the lowest broker
+   * id that may be killed.
+   */
   enum Cast {
     OURS("OOO", 0),
     STOCK_CONTROLS_OURS("SOO", 1),
@@ -46,14 +51,14 @@ class FailoverTest {
     }
   }
 
-  /** A sample in every build, all of them where it may take long. */
+  /** Returns one layout in the default build and all of them in the full matrix. */
   static List<Cast> casts() {
     return Matrix.isFull() ? List.of(Cast.values()) : List.of(Cast.OURS);
   }
 
   @ParameterizedTest
-  @MethodSource("casts")
-  void losesNothingThatWasAcknowledged(Cast cast, @TempDir Path directory) {
+  @MethodSource("layouts")
+  void losesNoAcknowledgedRecords(Cast cast, @TempDir Path directory) {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
     int port = Ports.free();

@@ -5,7 +5,9 @@ import io.castellan.kafka.protocol.message.Fetch;
 import java.util.List;
 import java.util.Map;
 
-/** A Fetch request of a version, field by field; each method gives another one. */
+/**
+ * An immutable builder of Fetch requests for one API version. Each method returns a modified copy.
+ */
 record FetchBuilder(
     int version,
     Map<String, Uuid> ids,
@@ -16,7 +18,7 @@ record FetchBuilder(
   private static final Fetch.Request.ReplicaState NO_REPLICA =
       new Fetch.Request.ReplicaState(-1, -1);
 
-  /** One that asks for nothing. */
+  /** Creates a request with no partitions. */
   FetchBuilder(int version, Map<String, Uuid> ids) {
     this(
         version,

@@ -21,23 +21,23 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a broker for Produce and Fetch in many versions, with every field of them in use somewhere.
- * What comes of it is a table: for each question the versions that get the same answer, and that
- * answer with all of its fields.
+ * Sends Produce and Fetch requests in many versions so that every field is used at least once. The
+ * result is a table that lists, for each scenario, the complete response and the versions that
+ * returned it.
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // the broker is expected to respond
 final class FieldQuestions {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final String PLAIN = "plain";
   private static final Uuid NO_ID = new Uuid(1, 2);
 
-  /** One for each version of Produce, which each finds as the others do. */
+  /** One partition per Produce version, so that every version starts from the same state. */
   private static final int PARTITIONS = 14;
 
-  /** What is fetched: a log of batches. */
+  /** The partition to fetch from, which holds record batches in the current format. */
   private static final int FETCHED = 3;
 
-  /** Topics by what is particular of them. */
+  /** The topics and their config overrides. */
   private static final Map<String, Map<String, String>> TOPICS =
       Map.of(
           PLAIN,
@@ -62,7 +62,7 @@ final class FieldQuestions {
     this.ids = FreshTopics.create(session, TOPICS, PARTITIONS);
   }
 
-  /** The table. */
+  /** Returns the formatted table of responses. */
   String told() {
     return table.toString();
   }
@@ -76,7 +76,7 @@ final class FieldQuestions {
     tell("after acks=0", version, produce(version, 1, PLAIN, records(version, "c")));
     tell("unknown topic", version, produce(version, 1, "unknown", records(version, "a")));
     tell("log append time", version, produce(version, 1, "appended", records(version, "a")));
-    tell("too old", version, produce(version, 1, "timely", records(version, "a", "b")));
+    tell("timestamp too old", version, produce(version, 1, "timely", records(version, "a", "b")));
     tell("without a key", version, produce(version, 1, "compacted", records(version, "a")));
     tell("too large", version, produce(version, 1, "small", records(version, "x".repeat(300))));
     ByteBuf damaged = records(version, "damaged");
@@ -91,7 +91,7 @@ final class FieldQuestions {
           .producer(77, (short) 0, 0, true)
           .append(TIMESTAMP, null, new byte[1])
           .finish();
-      tell("in no transaction", version, produce(version, -1, PLAIN, open));
+      tell("transactional batch without a transaction", version, produce(version, -1, PLAIN, open));
     }
   }
 
@@ -106,7 +106,7 @@ final class FieldQuestions {
     return out;
   }
 
-  /** A message of the formats before 0.11, without a key. */
+  /** Appends a message without a key in a pre-0.11 format. */
   private static void message(ByteBuf out, int magic, int offset, byte[] value) {
     int start = out.writerIndex();
     out.writeLong(offset).writeInt(0).writeInt(0).writeByte(magic).writeByte(0);
@@ -129,7 +129,7 @@ final class FieldQuestions {
     return out;
   }
 
-  /** What is sent, by whatever name. */
+  /** A Produce request that identifies its topic by name or by id. */
   private record Sent(Produce.Request request) {}
 
   private Sent produce(int version, int acks, String topic, ByteBuf records) {
@@ -155,7 +155,7 @@ final class FieldQuestions {
             .replaceAll("logAppendTimeMs=\\d+", "logAppendTimeMs=now"));
   }
 
-  /** What is said in words is each server's own. */
+  /** Formats the response without its error messages, whose wording differs between the servers. */
   private static String withoutWords(Produce.Response answer) {
     List<Produce.Response.TopicProduceResponse> topics = new ArrayList<>();
     for (Produce.Response.TopicProduceResponse topic : answer.responses()) {
@@ -186,15 +186,15 @@ final class FieldQuestions {
   void fetch(int version) throws IOException {
     FetchBuilder plain = new FetchBuilder(version, ids).from(PLAIN, FETCHED, 0, 150);
     tell("two batches", version, plain);
-    tell("a part of one", version, plain.from(PLAIN, FETCHED, 0, 10));
-    tell("nothing wanted", version, plain.from(PLAIN, FETCHED, 0, 0));
-    tell("beyond the end", version, plain.from(PLAIN, FETCHED, 1_000_000, 100));
-    tell("before the start", version, plain.from(PLAIN, FETCHED, -1, 100));
+    tell("limit smaller than one batch", version, plain.from(PLAIN, FETCHED, 0, 10));
+    tell("partition limit of 0 bytes", version, plain.from(PLAIN, FETCHED, 0, 0));
+    tell("offset beyond the log end", version, plain.from(PLAIN, FETCHED, 1_000_000, 100));
+    tell("offset before the log start", version, plain.from(PLAIN, FETCHED, -1, 100));
     tell("an unknown topic", version, plain.from("unknown", FETCHED, 0, 100));
-    tell("nothing there", version, plain.from("empty", FETCHED, 0, 100).waiting(50, 1));
-    tell("a follower that is none", version, plain.from(PLAIN, FETCHED, 0, 100).follower(3));
+    tell("empty partition", version, plain.from("empty", FETCHED, 0, 100).waiting(50, 1));
+    tell("unknown follower", version, plain.from(PLAIN, FETCHED, 0, 100).follower(3));
     if (version >= 3) {
-      tell("most bytes", version, plain.from(PLAIN, FETCHED, 0, 1000).maxBytes(100));
+      tell("response size limit", version, plain.from(PLAIN, FETCHED, 0, 1000).maxBytes(100));
     }
     if (version >= 4) {
       tell("committed", version, plain.isolation(1));
@@ -203,14 +203,14 @@ final class FieldQuestions {
       sessions(version, plain);
     }
     if (version >= 9) {
-      tell("its leader's epoch", version, plain.leaderEpoch(0));
-      tell("a later epoch", version, plain.leaderEpoch(5));
+      tell("current leader epoch", version, plain.leaderEpoch(0));
+      tell("future leader epoch", version, plain.leaderEpoch(5));
     }
     if (version >= 11) {
-      tell("a rack", version, plain.rack("r"));
+      tell("with a rack id", version, plain.rack("r"));
     }
     if (version >= 12) {
-      tell("the last epoch", version, plain.from(PLAIN, FETCHED, 2, 150).lastEpoch(0));
+      tell("with the last fetched epoch", version, plain.from(PLAIN, FETCHED, 2, 150).lastEpoch(0));
     }
   }
 
@@ -218,15 +218,18 @@ final class FieldQuestions {
     int id = tell("session", version, plain.session(0, 0));
     FetchBuilder next = new FetchBuilder(version, ids);
     tell("session, next", version, next.session(id, 1));
-    tell("session, out of turn", version, next.session(id, 7));
-    tell("session, forgets", version, next.session(id, 2).forget(PLAIN, FETCHED));
-    tell("session, more", version, plain.from("appended", FETCHED, 0, 100).session(id, 3));
-    tell("session, another one", version, next.session(id + 1, 1));
-    tell("session, ends", version, next.session(id, -1));
-    tell("session, is gone", version, next.session(id, 4));
+    tell("session, wrong epoch", version, next.session(id, 7));
+    tell("session, forget a partition", version, next.session(id, 2).forget(PLAIN, FETCHED));
+    tell(
+        "session, add a partition",
+        version,
+        plain.from("appended", FETCHED, 0, 100).session(id, 3));
+    tell("session, unknown id", version, next.session(id + 1, 1));
+    tell("session, close", version, next.session(id, -1));
+    tell("session, after close", version, next.session(id, 4));
   }
 
-  /** Remembers the answer; returns its session. */
+  /** Sends the fetch, records the response, and returns its fetch session id. */
   private int tell(String what, int version, FetchBuilder asked) throws IOException {
     Fetch.Response answer =
         session.ask(ApiKey.FETCH, version, asked.request(), Fetch.Response.class);
@@ -246,7 +249,7 @@ final class FieldQuestions {
     return answer == null ? 0 : answer.sessionId();
   }
 
-  /** The offsets of whole records, by batch. */
+  /** Describes each complete batch by its magic and last offset. */
   private static String text(@Nullable RecordsPayload payload) {
     if (!(payload instanceof BufferedRecords buffered)) {
       return "null";

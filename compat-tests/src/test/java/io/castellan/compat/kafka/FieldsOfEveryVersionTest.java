@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Every field of every version says what it says in a stock broker's answer: of Produce and Fetch,
- * of all that members of classic groups ask, and of what is asked about logs and settings.
+ * Checks that every response field of every API version matches Apache Kafka, for Produce, Fetch,
+ * the classic group APIs, the log APIs and DescribeConfigs.
  */
 @ExtendWith(LeakCheck.class)
-@SuppressWarnings("NullAway") // what is there before all tests
+@SuppressWarnings("NullAway") // the fields are set in @BeforeAll
 class FieldsOfEveryVersionTest {
   private static final List<String> LINES = List.of("group.max.size=3");
 
-  /** The last version of any request that members of groups make; a build asks in three. */
+  /** The highest version of any group API. The default build runs only three of the rounds. */
   private static final int ROUNDS = 10;
 
   private static @Nullable Workspace workspace;
@@ -57,32 +57,32 @@ class FieldsOfEveryVersionTest {
   }
 
   @Test
-  void sayWhatThoseOf392Say() throws Exception {
+  void produceAndFetchResponsesMatchKafka392() throws Exception {
     Transcripts.assertEqual("? ", ask(stock, 0, 11, 0, 17), ask(ours, 0, 11, 0, 17));
   }
 
   @Test
-  void tellGroupsWhat392Tells() throws Exception {
+  void groupResponsesMatchKafka392() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> known = versions(stock);
     Transcripts.assertEqual(
         "? ", askAsMembers(stock, known, true), askAsMembers(ours, known, true));
   }
 
   @Test
-  void tellOfLogsWhat392Tells() throws Exception {
+  void logApiResponsesMatchKafka392() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> known = versions(stock);
     Transcripts.assertEqual("? ", askOfLogs(stock, known), askOfLogs(ours, known));
   }
 
   @Test
-  void showSettingsAs392Does() throws Exception {
+  void describeConfigsResponsesMatchKafka392() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> known = versions(stock);
     Transcripts.assertEqual("? ", askForSettings(stock, known), askForSettings(ours, known));
   }
 
-  /** Which has no versions for older clients, and needs no ZooKeeper. */
+  /** Kafka 4.4.0 runs in KRaft mode and no longer supports the oldest API versions. */
   @Test
-  void sayWhatThoseOf440Say() throws Exception {
+  void responsesMatchKafka440() throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     try (Workspace newest = new Workspace("fields-4.4");
         Pair kraft = Pair.kraft(StockRelease.KAFKA_4_4_0, newest.directory("stock"), Jvm.LIGHT);
@@ -106,9 +106,9 @@ class FieldsOfEveryVersionTest {
   }
 
   /**
-   * Without what 4.4.0 says otherwise: its groups have settings, show what members had before while
-   * they rebalance, and are said not to be where a member is unknown; and it answers once for a
-   * partition that is named twice.
+   * Removes the places where 4.4.0 differs from 3.9.2. In 4.4.0, groups have config operations,
+   * show the previous member state during a rebalance, and are reported as missing on a commit by
+   * an unknown member; and a partition listed twice gets one response.
    */
   private static String asIn392(String told) {
     return told.replace("perations=3400", "perations=328")
@@ -119,7 +119,10 @@ class FieldsOfEveryVersionTest {
             "");
   }
 
-  /** 4.4.0 leaves them out where the leader is the one that was asked, 3.9.2 does not. */
+  /**
+   * Removes the node endpoints, which 4.4.0 omits when the responding broker is the leader and
+   * 3.9.2 does not.
+   */
   private static String withoutEndpoints(String told) {
     return told.replaceAll("nodeEndpoints=\\[NodeEndpoint\\[[^]]*\\]\\]", "nodeEndpoints=[]");
   }
@@ -171,7 +174,7 @@ class FieldsOfEveryVersionTest {
     }
   }
 
-  /** What is asked in a version. */
+  /** Runs scenarios with one API version. */
   private interface Questions {
     void ask(int version) throws IOException;
   }
@@ -183,7 +186,7 @@ class FieldsOfEveryVersionTest {
     }
   }
 
-  /** The versions that a broker knows. */
+  /** Returns the API versions that a broker supports. */
   private static Map<ApiKey, ApiVersions.Response.ApiVersion> versions(Pair servers)
       throws IOException {
     try (MessageSession session = new MessageSession(servers.kafkaPort())) {

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whoever asks a broker that is being started again, from the moment its port is there, learns of
- * all topics and leaders: clients give up what they have queued for a topic that is said not to be.
+ * Tests that a restarting broker returns all topics and leaders from the moment that its port
+ * accepts connections. Clients fail their queued records if a topic is reported as unknown.
  */
 @ExtendWith(LeakCheck.class)
 class FirstClientTest {
@@ -37,7 +37,10 @@ class FirstClientTest {
   private final int port = Ports.free();
   @TempDir private Path directory;
 
-  /** The first to start is the controller, from which the other has to learn. */
+  /**
+   * Starts a broker. The first one becomes the controller, from which the second must get its
+   * metadata.
+   */
   private ServerProcess start(int id, int port) {
     return CastellanProcess.kafka(
         directory.resolve("broker-" + id),
@@ -49,7 +52,7 @@ class FirstClientTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void learnsOfAllLeaders(boolean killed) throws Exception {
+  void firstMetadataResponseListsAllLeaders(boolean killed) throws Exception {
     for (String part : List.of("zookeeper", "broker-0", "broker-1")) {
       Files.createDirectory(directory.resolve(part));
     }
@@ -72,11 +75,14 @@ class FirstClientTest {
     }
   }
 
-  /** Without a word before it, so that nothing of the broker can be late. */
+  /**
+   * Sends Metadata as the very first request, as soon as the port is open, so that the broker gets
+   * no extra time.
+   */
   private String askAtOnce() {
     String[] told = new String[1];
     Waiting.until(
-        "the port",
+        "the broker's port to open",
         LIMIT,
         () -> {
           try (MessageSession session = new MessageSession(port)) {

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brokers of ours of which everything may fail: they, their ZooKeeper, the ways to that, and the
- * ways by which other brokers reach them.
+ * A cluster of Castellan brokers in which a test can fail the brokers, their ZooKeeper server,
+ * their ZooKeeper connections and their inter-broker connections.
  */
 final class FragileCluster implements AutoCloseable {
   static final int BROKERS = 3;
@@ -49,7 +49,7 @@ final class FragileCluster implements AutoCloseable {
   private final TreeMap<Integer, ServerProcess> running = new TreeMap<>();
   private @Nullable ServerProcess zooKeeper;
 
-  /** Starts all. */
+  /** Starts ZooKeeper and all brokers. */
   FragileCluster(Path directory) {
     this.directory = directory;
     this.cluster =
@@ -67,17 +67,20 @@ final class FragileCluster implements AutoCloseable {
     return cluster;
   }
 
-  /** The way by which the others reach a broker; it still reaches them. */
+  /**
+   * Returns the proxy through which other brokers reach this broker. Its own outgoing connections
+   * do not use it.
+   */
   Wire toBroker(int id) {
     return betweenBrokers.get(id);
   }
 
-  /** A broker's way to ZooKeeper. */
+  /** Returns the proxy between a broker and ZooKeeper. */
   Wire toZooKeeper(int id) {
     return toZooKeeper.get(id);
   }
 
-  /** A broker that runs. */
+  /** Returns the broker's process, or null if it is not running. */
   @Nullable ServerProcess broker(int id) {
     return running.get(id);
   }
@@ -90,8 +93,8 @@ final class FragileCluster implements AutoCloseable {
   }
 
   /**
-   * Deletes all that a broker has, but for the key of its session in ZooKeeper: without that the
-   * next one has to wait until the session has expired.
+   * Deletes all of a broker's files except its stored ZooKeeper session, without which the
+   * restarted broker would have to wait for the old session to expire.
    */
   void replaceDisk(int id) {
     try (Stream<Path> files = Files.walk(cluster.directory(id))) {
@@ -99,7 +102,7 @@ final class FragileCluster implements AutoCloseable {
           .filter(file -> !file.endsWith(".castellan_session"))
           .sorted(Comparator.reverseOrder())
           .map(Path::toFile)
-          .forEach(File::delete); // what is not empty stays
+          .forEach(File::delete); // non-empty directories remain
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -112,7 +115,7 @@ final class FragileCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a broker unless it runs. */
+  /** Starts a broker unless it is already running. */
   void start(int id) {
     if (!running.containsKey(id)) {
       String clients = "CLIENTS://127.0.0.1:" + cluster.port(id) + ",BROKERS://127.0.0.1:";
@@ -133,14 +136,14 @@ final class FragileCluster implements AutoCloseable {
     }
   }
 
-  /** Starts ZooKeeper, on what it had, unless it runs. */
+  /** Starts ZooKeeper on its existing data unless it is already running. */
   void startZooKeeper() {
     if (zooKeeper == null) {
       zooKeeper = CastellanProcess.zooKeeper(directory, zooKeeperPort, "minSessionTimeout=1000");
     }
   }
 
-  /** Stops all in an orderly way. */
+  /** Shuts down all brokers and ZooKeeper cleanly. */
   void stopAll() {
     for (int id = 0; id < BROKERS; id++) {
       stop(id);

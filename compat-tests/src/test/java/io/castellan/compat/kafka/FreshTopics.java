@@ -13,18 +13,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Makes topics over the wire. */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+/** Creates topics with raw protocol requests. */
+@SuppressWarnings("NullAway") // the broker is expected to respond
 final class FreshTopics {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private FreshTopics() {}
 
   /**
-   * Makes topics that keep their records for ever, and waits until all of their partitions answer.
+   * Creates topics with unlimited retention and waits until every partition serves fetches.
    *
-   * @param configs of each topic, by name
-   * @return their ids
+   * @param configs the config overrides by topic name
+   * @return the topic ids by name
    */
   static Map<String, Uuid> create(
       MessageSession session, Map<String, Map<String, String>> configs, int partitions)
@@ -48,7 +48,7 @@ final class FreshTopics {
     Map<String, Uuid> ids = new HashMap<>();
     Waiting.until(
         "leaders of new topics", LIMIT, () -> areLed(session, configs.keySet(), partitions, ids));
-    // Metadata may know of a leader before the leader does.
+    // Metadata may name a leader before that broker has become the leader.
     for (String topic : configs.keySet()) {
       for (int partition = 0; partition < partitions; partition++) {
         FetchBuilder probe = new FetchBuilder(12, ids).from(topic, partition, 0, 0);

@@ -29,11 +29,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * {@code __consumer_offsets} goes from our broker to a stock one and back, each time by a kill
- * among living members: every group goes on where it was, also one whose kind stock does not know.
+ * Moves {@code __consumer_offsets} from a Castellan broker to an Apache Kafka broker and back, each
+ * time by killing the broker while members are active. Every group must resume where it stopped,
+ * including one of a type that the Apache broker does not support.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class GroupHandoverTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final String TOPIC = "t";
@@ -61,7 +62,7 @@ class GroupHandoverTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void everyGroupGoesOnWhereItWas(StockRelease release, @TempDir Path directory)
+  void everyGroupResumesFromCommittedOffsets(StockRelease release, @TempDir Path directory)
       throws IOException {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
@@ -76,8 +77,8 @@ class GroupHandoverTest {
       newest.run(
           StockTool.CONFIGS,
           bootstrap,
-          "--alter --entity-type groups --entity-name shared"
-              + " --add-config share.auto.offset.reset=earliest");
+          "--alter --entity-type groups --entity-name shared --add-config"
+              + " share.auto.offset.reset=earliest");
       clerk.write(bootstrap, TOPIC, RECORDS);
       List<String> shared = new ArrayList<>(share(newest, bootstrap, SHARED));
       try (Readers classic = new Readers(directory, bootstrap, "classic");
@@ -87,7 +88,7 @@ class GroupHandoverTest {
         awaitRead(RECORDS, classic, assigned);
         broker.kill();
 
-        assigned.vanish(); // who only knows the new protocol has nobody to talk to
+        assigned.vanish(); // the Apache broker does not serve KIP-848 members
         broker = cluster.startStock(0, release);
         assigned.join("second", "session.timeout.ms=6000");
         clerk.write(bootstrap, TOPIC, RECORDS);
@@ -116,7 +117,7 @@ class GroupHandoverTest {
     Stream.of(groups).forEach(group -> group.awaitRead(count));
   }
 
-  /** The members of a group, and what they have told. */
+  /** The members of one group, with their journals. */
   private static final class Readers implements AutoCloseable {
     private final String bootstrap;
     private final String group;
@@ -135,7 +136,7 @@ class GroupHandoverTest {
       this.before = journals.lengths();
     }
 
-    /** Two more, in one process. */
+    /** Starts two more members in one process. */
     void join(String name, String setting) {
       troupe.join(StockRelease.KAFKA_4_4_0, name, 2, setting);
     }
@@ -150,7 +151,10 @@ class GroupHandoverTest {
       troupe = new Troupe(bootstrap, TOPIC, group, directory);
     }
 
-    /** Until all is read and committed; nobody has begun before the commits of the last time. */
+    /**
+     * Waits until all records are read and committed, and asserts that no member started before the
+     * previously committed offsets.
+     */
     void awaitRead(int count) {
       Waiting.until(
           count + " records read by " + group,
@@ -166,7 +170,14 @@ class GroupHandoverTest {
         long known = committed.getOrDefault((int) start[0], 0L);
         assertTrue(
             start[1] >= known,
-            () -> group + ": partition " + start[0] + " from " + start[1] + ", not " + known);
+            () ->
+                group
+                    + ": partition "
+                    + start[0]
+                    + " started at offset "
+                    + start[1]
+                    + ", before the committed offset "
+                    + known);
       }
       committed = journals.committed();
       before = journals.lengths();

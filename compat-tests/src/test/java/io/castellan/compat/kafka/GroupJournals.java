@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** What the members of a group have told in their journals: see {@link GroupMembers}. */
+/**
+ * Reads the journal files in which consumers record their assignments, reads and commits; see
+ * {@link GroupMembers}.
+ */
 final class GroupJournals {
   private final Path directory;
 
@@ -23,7 +26,7 @@ final class GroupJournals {
     this.directory = directory;
   }
 
-  /** The partitions of each member that has any. */
+  /** Returns the assigned partitions of each member that has any. */
   Map<String, Set<Integer>> held() {
     Map<String, Set<Integer>> held = new TreeMap<>();
     forEach(
@@ -41,7 +44,10 @@ final class GroupJournals {
     return held;
   }
 
-  /** Whether so many members hold all partitions, each partition one of them. */
+  /**
+   * Returns whether exactly this many members have partitions and each partition has exactly one
+   * owner.
+   */
   boolean share(int members, int partitions) {
     Map<String, Set<Integer>> held = held();
     Set<Integer> all = new HashSet<>();
@@ -50,19 +56,19 @@ final class GroupJournals {
     return held.size() == members && sum == partitions && all.size() == partitions;
   }
 
-  /** How many different records have been read. */
+  /** Returns the number of distinct records that have been read. */
   int readCount() {
     Set<String> read = new HashSet<>();
     forEach("read", (partition, offset) -> read.add(partition + " " + offset));
     return read.size();
   }
 
-  /** Whether the acknowledged commits amount to so many records. */
+  /** Returns whether the acknowledged commits add up to the given number of records. */
   boolean isCommitted(int count) {
     return committed().values().stream().mapToLong(offset -> offset).sum() == count;
   }
 
-  /** The last acknowledged commit of each partition. */
+  /** Returns the highest acknowledged commit of each partition. */
   Map<Integer, Long> committed() {
     Map<Integer, Long> committed = new HashMap<>();
     forEach(
@@ -72,14 +78,17 @@ final class GroupJournals {
     return committed;
   }
 
-  /** How often a member has begun to read a partition. */
+  /** Returns how many times a member has started to read a partition. */
   int startCount() {
     List<String> starts = new ArrayList<>();
     forEach("starts", (partition, offset) -> starts.add(partition));
     return starts.size();
   }
 
-  /** Where reading has begun, {@code partition offset}, from the {@code skipped}th line on. */
+  /**
+   * Returns the partition and offset of each start of reading, ignoring the first {@code skipped}
+   * lines of each journal.
+   */
   List<long[]> starts(Map<Path, Integer> skipped) {
     List<long[]> starts = new ArrayList<>();
     journals()
@@ -94,14 +103,14 @@ final class GroupJournals {
     return starts;
   }
 
-  /** How many lines each journal has now. */
+  /** Returns the current number of lines in each journal. */
   Map<Path, Integer> lengths() {
     Map<Path, Integer> lengths = new HashMap<>();
     journals().forEach(journal -> lengths.put(journal, lines(journal).size()));
     return lengths;
   }
 
-  /** Tell a process of members to take its leave. */
+  /** Signals the named consumer process to leave the group and exit. */
   void stop(String name) {
     try {
       Files.createFile(directory.resolve(name + ".stop"));
@@ -129,7 +138,7 @@ final class GroupJournals {
     }
   }
 
-  /** Its complete lines: the last one may be being written. */
+  /** Returns the journal's complete lines. The last line may still be being written. */
   private static List<String> lines(Path journal) {
     try {
       String text = Files.readString(journal);

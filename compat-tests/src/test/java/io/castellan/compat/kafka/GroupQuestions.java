@@ -21,12 +21,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Asks a broker all that members of classic groups ask, and much that they ought not to: in the
- * name of others, of generations that are over or to come, of protocols that nobody speaks, and of
- * no group at all. It does so in rounds, each with groups of its own; a round speaks each request
- * in the version of its number, or in the nearest one that there is.
+ * Sends every classic group request to a broker, both valid and invalid: with unknown member ids,
+ * stale or future generations, unsupported protocols and empty group ids. It runs in rounds, each
+ * with its own groups. Round n sends each request in version n, or in the nearest supported
+ * version.
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // the broker is expected to respond
 final class GroupQuestions implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Pattern MEMBER_ID =
@@ -37,7 +37,7 @@ final class GroupQuestions implements AutoCloseable {
   private final Map<String, Uuid> topics = new HashMap<>();
   private final AnswerTable table = new AnswerTable();
 
-  /** Names of members in the order in which they are met in a round. */
+  /** Stable aliases for the generated member ids, in order of first appearance in a round. */
   private final Map<String, String> names = new HashMap<>();
 
   private final boolean threeAtMost;
@@ -45,7 +45,9 @@ final class GroupQuestions implements AutoCloseable {
   private ToIntFunction<ApiKey> versions = api -> 0;
 
   /**
-   * @param threeAtMost whether the broker lets no more members into a group
+   * Connects to the broker and creates the test topic.
+   *
+   * @param threeAtMost whether the broker has {@code group.max.size=3}
    */
   GroupQuestions(int port, boolean threeAtMost) throws IOException {
     this.threeAtMost = threeAtMost;
@@ -57,7 +59,7 @@ final class GroupQuestions implements AutoCloseable {
         "a coordinator", LIMIT, () -> HeartbeatsSideBySideTest.hasCoordinator(sessions.get(0)));
   }
 
-  /** The table. */
+  /** Returns the formatted table of responses. */
   String told() {
     return table.toString();
   }
@@ -70,10 +72,10 @@ final class GroupQuestions implements AutoCloseable {
   }
 
   /**
-   * Asks everything.
+   * Runs all scenarios once.
    *
-   * @param number of the round
-   * @param speaking the version of each request
+   * @param number the round number
+   * @param speaking the version to use for each API
    */
   void ask(int number, ToIntFunction<ApiKey> speaking) throws IOException {
     round = number;
@@ -86,14 +88,14 @@ final class GroupQuestions implements AutoCloseable {
     oneMember();
     twoMembers();
     if (threeAtMost && versions.applyAsInt(ApiKey.JOIN_GROUP) < 4) {
-      crowd(); // later members need ids first, which others wait for
+      crowd(); // later versions add pending members, which delay the rebalance
     }
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= STATIC_SINCE) {
       staticMembers();
     }
   }
 
-  /** Whose group has a coordinator that has loaded it. */
+  /** Returns a client for the group once its coordinator has finished loading. */
   private GroupSpeaker speaker(int session, String group) {
     String name = group.isEmpty() ? "" : group + "-r" + round;
     GroupSpeaker speaker = new GroupSpeaker(sessions.get(session), versions, topics, name);
@@ -107,14 +109,14 @@ final class GroupQuestions implements AutoCloseable {
     String text =
         ids.replaceAll(
             id -> names.computeIfAbsent(id.group(), any -> id.group(1) + "-" + names.size()));
-    table.say(question, round, text.replace("-r" + round, "").replace(idOfTopic(), "its id"));
+    table.say(question, round, text.replace("-r" + round, "").replace(idOfTopic(), "TOPIC_ID"));
   }
 
   private String idOfTopic() {
     return topics.get("t").toString();
   }
 
-  // ---- no members ----
+  // ---- groups without members ----
 
   private void strangers(GroupSpeaker nobody) throws IOException {
     GroupSpeaker stranger = nobody.as("m").at(1);
@@ -131,7 +133,7 @@ final class GroupQuestions implements AutoCloseable {
   private void offsetsWithoutMembers(GroupSpeaker nobody) throws IOException {
     tell("simple, commit", nobody.commit());
     tell("simple, commit without metadata", nobody.commit("t", 1, null));
-    tell("simple, commit with too much of it", nobody.commit("t", 1, "x".repeat(5000)));
+    tell("simple, commit with oversized metadata", nobody.commit("t", 1, "x".repeat(5000)));
     tell("simple, commit for no such partition", nobody.commit("t", 7, ""));
     tell("simple, commit for no such topic", nobody.commit("unknown", 0, ""));
     tell("simple, commit under an id", nobody.as("m").commit("t", 1, "m"));
@@ -178,7 +180,7 @@ final class GroupQuestions implements AutoCloseable {
     tell("no group, leave", nobody.as("m").leave());
     tell("no group, delete before it has offsets", nobody.delete());
     if (versions.applyAsInt(ApiKey.OFFSET_COMMIT) == 0) {
-      return; // that would be a znode without a name
+      return; // would be a znode with an empty name
     }
     tell("no group, commit", nobody.commit());
     tell("no group, commit of a member", nobody.as("m").at(1).commit());
@@ -198,9 +200,9 @@ final class GroupQuestions implements AutoCloseable {
     tell("join, with an id", nobody.as("m").join());
   }
 
-  // ---- members ----
+  // ---- groups with members ----
 
-  /** Joins as clients do: where it is given an id first, it comes again with that. */
+  /** Joins as a real client does, retrying with the assigned id after MEMBER_ID_REQUIRED. */
   private GroupSpeaker enter(String who, GroupSpeaker member) throws IOException {
     JoinGroup.Response answer = member.join();
     tell(who + " joins", answer);
@@ -212,50 +214,50 @@ final class GroupQuestions implements AutoCloseable {
   }
 
   private void oneMember() throws IOException {
-    GroupSpeaker one = enter("one,", speaker(0, "one"));
-    tell("one, not in sync, heartbeat", one.heartbeat());
-    tell("one, not in sync, commit", one.commit());
-    tell("one, not in sync, commit by nobody", one.as("").at(-1).commit());
-    tell("one, not in sync, joins again", one.join());
-    tell("one, not in sync, describe", described(one));
-    oddSyncs("one, not in sync", one);
-    tell("one, is in sync", one.sync("consumer", "range", Map.of(one.id(), 3, "z", 4)));
-    tell("one, asks again", one.sync());
-    tell("one, assigns again", one.sync("consumer", "range", Map.of(one.id(), 5)));
-    oddSyncs("one, in sync", one);
-    oddMembers("one, in sync", one);
-    tell("one, describe", described(one));
-    tell("one, delete", one.delete());
+    GroupSpeaker one = enter("single member,", speaker(0, "one"));
+    tell("single member, before SyncGroup, heartbeat", one.heartbeat());
+    tell("single member, before SyncGroup, commit", one.commit());
+    tell("single member, before SyncGroup, commit without a member id", one.as("").at(-1).commit());
+    tell("single member, before SyncGroup, joins again", one.join());
+    tell("single member, before SyncGroup, describe", described(one));
+    oddSyncs("single member, before SyncGroup", one);
+    tell("single member, is in sync", one.sync("consumer", "range", Map.of(one.id(), 3, "z", 4)));
+    tell("single member, repeats SyncGroup", one.sync());
+    tell("single member, assigns again", one.sync("consumer", "range", Map.of(one.id(), 5)));
+    oddSyncs("single member, after SyncGroup", one);
+    oddMembers("single member, after SyncGroup", one);
+    tell("single member, describe", described(one));
+    tell("single member, delete", one.delete());
     refusedNewcomers(one);
     JoinGroup.Response again = one.join();
-    tell("one, joins again", again);
+    tell("single member, joins again", again);
     one = one.at(again.generationId());
-    tell("one, in sync again", one.sync("consumer", "range", Map.of(one.id(), 6)));
+    tell("single member, in sync again", one.sync("consumer", "range", Map.of(one.id(), 6)));
     one = one.weighing(8);
     again = one.join();
-    tell("one, joins with other metadata", again);
-    tell("one, joins with no session", one.join(1, "consumer", "range"));
-    tell("one, joins with another type", one.join(10_000, "connect", "range"));
-    tell("one, joins without a protocol", one.join(10_000, "consumer"));
-    tell("one, the generation before", one.sync());
+    tell("single member, joins with other metadata", again);
+    tell("single member, joins with no session", one.join(1, "consumer", "range"));
+    tell("single member, joins with another type", one.join(10_000, "connect", "range"));
+    tell("single member, joins without a protocol", one.join(10_000, "consumer"));
+    tell("single member, the generation before", one.sync());
     one = one.at(again.generationId());
     oddLeaves(one);
-    tell("one, leaves", one.leave());
-    tell("one, leaves again", one.leave());
-    tell("one, heartbeat after that", one.heartbeat());
-    tell("one, join after that", one.join());
-    tell("one, sync after that", one.sync());
-    tell("one, commit after that", one.commit());
-    tell("one, commit by nobody after that", one.as("").at(-1).commit());
-    tell("one, describe after that", described(one));
-    tell("one, delete after that", one.delete());
-    tell("one, heartbeat when deleted", one.heartbeat());
-    tell("one, describe when deleted", described(one));
+    tell("single member, leaves", one.leave());
+    tell("single member, leaves again", one.leave());
+    tell("single member, heartbeat after that", one.heartbeat());
+    tell("single member, join after that", one.join());
+    tell("single member, sync after that", one.sync());
+    tell("single member, commit after that", one.commit());
+    tell("single member, commit without a member id after that", one.as("").at(-1).commit());
+    tell("single member, describe after that", described(one));
+    tell("single member, delete after that", one.delete());
+    tell("single member, heartbeat when deleted", one.heartbeat());
+    tell("single member, describe when deleted", described(one));
   }
 
   private void oddSyncs(String when, GroupSpeaker one) throws IOException {
-    tell(when + ", sync of a stranger", one.as("z").sync());
-    tell(when + ", sync of nobody", one.as("").sync());
+    tell(when + ", sync of an unknown member", one.as("z").sync());
+    tell(when + ", sync without a member id", one.as("").sync());
     tell(when + ", sync of a later generation", one.at(one.generation() + 1).sync());
     tell(when + ", sync of no generation", one.at(-1).sync());
     tell(when + ", sync of an unknown instance", one.named("j").sync());
@@ -265,7 +267,7 @@ final class GroupQuestions implements AutoCloseable {
     }
   }
 
-  /** Everybody at every generation. */
+  /** Sends heartbeats and commits with every combination of member id and generation. */
   private void oddMembers(String when, GroupSpeaker one) throws IOException {
     for (String id : List.of(one.id(), "z", "")) {
       for (int generation = -1; generation <= one.generation() + 1; generation++) {
@@ -284,71 +286,78 @@ final class GroupQuestions implements AutoCloseable {
     GroupSpeaker other = speaker(1, "one");
     refused("of another type", other, other.join(10_000, "connect", "range"));
     refused("of another protocol", other, other.join(10_000, "consumer", "best"));
-    tell("one, heartbeat after newcomers", one.heartbeat());
+    tell("single member, heartbeat after newcomers", one.heartbeat());
   }
 
-  /** Whoever is promised an id is waited for. */
+  /**
+   * Records a rejected join. A pending member id is released, because the group would otherwise
+   * wait for it.
+   */
   private void refused(String who, GroupSpeaker other, JoinGroup.Response answer)
       throws IOException {
-    tell("one, a newcomer " + who, answer);
+    tell("single member, a newcomer " + who, answer);
     if (answer.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
-      tell("one, a newcomer " + who + " gives its id back", other.as(answer.memberId()).leave());
+      tell(
+          "single member, a newcomer " + who + " gives its id back",
+          other.as(answer.memberId()).leave());
     }
   }
 
   private void oddLeaves(GroupSpeaker one) throws IOException {
-    tell("one, a stranger leaves", one.as("z").leave());
-    tell("one, nobody leaves", one.as("").leave());
+    tell("single member, an unknown member leaves", one.as("z").leave());
+    tell("single member, leave without a member id", one.as("").leave());
     if (versions.applyAsInt(ApiKey.LEAVE_GROUP) >= 3) {
-      tell("one, an unknown instance leaves", one.as("").named("j").leave());
-      tell("one, it leaves as an instance", one.named("j").leave());
-      tell("one, none leave", one.leave(new MemberIdentity[0]));
+      tell("single member, an unknown instance leaves", one.as("").named("j").leave());
+      tell("single member, it leaves as an instance", one.named("j").leave());
+      tell("single member, none leave", one.leave(new MemberIdentity[0]));
       tell(
-          "one, strangers leave",
+          "single member, unknown members leave",
           one.leave(new MemberIdentity("z", null, "why"), new MemberIdentity("z", "j", null)));
     }
   }
 
   private void twoMembers() throws IOException {
-    GroupSpeaker first = enter("two, the first", speaker(0, "two"));
-    tell("two, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
+    GroupSpeaker first = enter("two members, the first", speaker(0, "two"));
+    tell("two members, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
     GroupSpeaker second = speaker(1, "two").weighing(2);
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= 4) {
       second = second.as(second.join().memberId());
     }
     second.beginJoin();
     awaitRebalance(first);
-    tell("two, preparing, sync", first.sync());
-    tell("two, preparing, commit", first.commit());
-    tell("two, preparing, commit by nobody", first.as("").at(-1).commit());
-    tell("two, preparing, describe", described(first));
-    tell("two, preparing, delete", first.delete());
-    oddMembers("two, preparing", first);
+    tell("two members, preparing, sync", first.sync());
+    tell("two members, preparing, commit", first.commit());
+    tell("two members, preparing, commit without a member id", first.as("").at(-1).commit());
+    tell("two members, preparing, describe", described(first));
+    tell("two members, preparing, delete", first.delete());
+    oddMembers("two members, preparing", first);
     JoinGroup.Response joined = first.join();
-    tell("two, the first joins again", joined(joined));
+    tell("two members, the first joins again", joined(joined));
     first = first.at(joined.generationId());
     joined = second.endJoin();
-    tell("two, the second has joined", joined);
+    tell("two members, the second has joined", joined);
     second = second.as(joined.memberId()).at(joined.generationId());
-    tell("two, completing, describe", described(first));
-    tell("two, completing, the second joins again", second.join());
-    oddMembers("two, completing", second);
+    tell("two members, completing, describe", described(first));
+    tell("two members, completing, the second joins again", second.join());
+    oddMembers("two members, completing", second);
     second.beginSync();
     tell(
-        "two, completing, the first assigns",
+        "two members, completing, the first assigns",
         first.sync("consumer", "range", Map.of(first.id(), 1, second.id(), 2)));
-    tell("two, completing, the second has its part", second.endSync());
-    tell("two, stable, describe", described(first));
-    tell("two, stable, the second joins again", second.join());
-    tell("two, stable, the second assigns", second.sync("consumer", "range", Map.of("z", 9)));
-    tell("two, stable, the second leaves", second.leave());
-    tell("two, the second leaves again", second.leave());
-    tell("two, the first is told", first.heartbeat());
-    tell("two, the first leaves", first.leave());
-    tell("two, the group is empty", described(first));
+    tell("two members, completing, the second has its part", second.endSync());
+    tell("two members, stable, describe", described(first));
+    tell("two members, stable, the second joins again", second.join());
+    tell(
+        "two members, stable, the second assigns",
+        second.sync("consumer", "range", Map.of("z", 9)));
+    tell("two members, stable, the second leaves", second.leave());
+    tell("two members, the second leaves again", second.leave());
+    tell("two members, the first sees the rebalance", first.heartbeat());
+    tell("two members, the first leaves", first.leave());
+    tell("two members, the group is empty", described(first));
   }
 
-  /** Until the others are waited for. */
+  /** Waits until the group is preparing a rebalance. */
   private static void awaitRebalance(GroupSpeaker member) {
     Waiting.until(
         "a rebalance",
@@ -356,10 +365,10 @@ final class GroupQuestions implements AutoCloseable {
         () -> member.heartbeat().errorCode() == ErrorCode.REBALANCE_IN_PROGRESS.code());
   }
 
-  /** One more than there is room for. */
+  /** Joins one member more than {@code group.max.size} allows. */
   private void crowd() throws IOException {
-    GroupSpeaker first = enter("crowd, the first", speaker(0, "crowd"));
-    tell("crowd, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
+    GroupSpeaker first = enter("full group, the first", speaker(0, "crowd"));
+    tell("full group, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
     GroupSpeaker second = speaker(1, "crowd").weighing(2);
     GroupSpeaker third = speaker(2, "crowd").weighing(3);
     GroupSpeaker fourth = speaker(3, "crowd").weighing(4);
@@ -368,17 +377,18 @@ final class GroupQuestions implements AutoCloseable {
     third.beginJoin();
     Waiting.until(
         "three members", LIMIT, () -> first.describe().groups().get(0).members().size() == 3);
-    // Two are waited for no longer, so there is room for one more until the first is back.
+    // Only members that await a JoinGroup response count toward the limit, so a fourth fits until
+    // the first rejoins.
     fourth.beginJoin();
     Waiting.until(
         "four members", LIMIT, () -> first.describe().groups().get(0).members().size() == 4);
-    tell("crowd, the first is too late", first.join());
+    tell("full group, the first is too late", first.join());
     for (GroupSpeaker other : List.of(second, third, fourth)) {
-      JoinGroup.Response joined = other.endJoin(); // any of them may lead
-      tell("crowd, another", joined.errorCode() + " generation " + joined.generationId());
+      JoinGroup.Response joined = other.endJoin(); // any of them may be the leader
+      tell("full group, another", joined.errorCode() + " generation " + joined.generationId());
     }
-    tell("crowd, the first comes back", first.as("").join());
-    tell("crowd, describe", described(first));
+    tell("full group, the first comes back", first.as("").join());
+    tell("full group, describe", described(first));
   }
 
   private void staticMembers() throws IOException {
@@ -389,12 +399,12 @@ final class GroupQuestions implements AutoCloseable {
     tell("static, it comes back", joined);
     GroupSpeaker next = one.as(joined.memberId()).at(joined.generationId());
     tell("static, it has its part", next.sync());
-    tell("static, the one before, heartbeat", one.heartbeat());
-    tell("static, the one before, heartbeat without a name", one.named(null).heartbeat());
-    tell("static, the one before, sync", one.sync());
-    tell("static, the one before, commit", one.commit());
-    tell("static, the one before, join", one.join());
-    tell("static, the one before, leave", one.leave());
+    tell("static, fenced member, heartbeat", one.heartbeat());
+    tell("static, fenced member, heartbeat without a name", one.named(null).heartbeat());
+    tell("static, fenced member, sync", one.sync());
+    tell("static, fenced member, commit", one.commit());
+    tell("static, fenced member, join", one.join());
+    tell("static, fenced member, leave", one.leave());
     tell("static, another name", next.named("j").join());
     tell("static, describe", described(next));
     joined = next.join();
@@ -404,16 +414,18 @@ final class GroupQuestions implements AutoCloseable {
     joined = next.as("").weighing(5).join();
     tell("static, it comes back with other metadata", joined);
     next = next.as(joined.memberId()).at(joined.generationId());
-    tell("static, it assigns anew", next.sync("consumer", "range", Map.of(next.id(), 3)));
+    tell(
+        "static, it assigns after the rebalance",
+        next.sync("consumer", "range", Map.of(next.id(), 3)));
     tell("static, it leaves without its name", next.named(null).leave());
     tell("static, it is removed by its name", next.as("").leave());
     tell("static, it is removed again", next.as("").leave());
     tell("static, describe when removed", described(next));
   }
 
-  // ---- what has no order ----
+  // ---- normalizing unordered fields ----
 
-  /** The leader is told of the members in any order. */
+  /** Sorts the members, which the leader receives in no particular order. */
   private static JoinGroup.Response joined(JoinGroup.Response answer) {
     return new JoinGroup.Response(
         answer.throttleTimeMs(),
@@ -432,7 +444,7 @@ final class GroupQuestions implements AutoCloseable {
   private String described(GroupSpeaker speaker) throws IOException {
     DescribeGroups.Response answer = speaker.describe();
     DescribeGroups.Response.DescribedGroup group = answer.groups().get(0);
-    // Those that were not met yet come last.
+    // Members without an alias yet sort last.
     Map<String, String> members = new TreeMap<>();
     group
         .members()

@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What an operator does to consumer groups with the tool of a release, while they have members and
- * when those have left: looks at them, moves and deletes their offsets, deletes them.
+ * Runs one release's kafka-consumer-groups tool on active and empty groups: it describes them,
+ * resets and deletes their offsets, and deletes them.
  */
 final class GroupScript {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -36,10 +36,10 @@ final class GroupScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param directory for files, new and empty
-   * @param settings of the groups' members
+   * @param directory an empty directory for temporary files
+   * @param settings the config of the groups' consumers
    */
   static void play(ToolSession session, Path directory, String... settings) {
     GroupScript script = new GroupScript(session, directory);
@@ -61,7 +61,7 @@ final class GroupScript {
   private void lookAtMembers(String... settings) {
     try (Troupe troupe = new Troupe(session.bootstrap(), topic, group, directory)) {
       GroupJournals journals = new GroupJournals(directory);
-      // Which of them gets two partitions is a matter of chance, so they have one name.
+      // Either member may get two partitions, so both use the same client id.
       troupe.join(
           session.release(),
           "two",
@@ -99,7 +99,8 @@ final class GroupScript {
     groups(reset + " --to-datetime 2001-01-01T00:00:00.000 --execute");
     groups(reset + " --by-duration PT0S --execute");
     groups(reset + " --to-current --execute");
-    if (!session.release().isAtLeast(3, 0)) { // a later tool asks for such a partition for a minute
+    if (!session.release().isAtLeast(3, 0)) {
+      // later tools retry a missing partition for a minute
       groups(reset + ":7 --to-latest --execute");
     }
     groups("--reset-offsets --all-topics --to-earliest --execute --group " + group);
@@ -141,7 +142,7 @@ final class GroupScript {
     session.run(TOPICS, "--delete --topic " + topic);
   }
 
-  /** The order of rows is that of a hash table. */
+  /** Runs the tool and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
     session.sorted(CONSUMER_GROUPS, options);
   }

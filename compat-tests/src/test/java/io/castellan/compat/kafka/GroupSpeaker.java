@@ -19,14 +19,15 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever asks something of a classic group: by what it says of itself, which need not be true.
- * Each method that takes a word gives another one.
+ * Sends classic group requests with an arbitrary, possibly invalid, member identity. The {@code
+ * with} methods return modified copies.
  *
- * @param versions the version in which each request is sent
- * @param topics by name
- * @param weight how many bytes its metadata has, by which members are told from each other
+ * @param versions the version to use for each API
+ * @param topics the topic ids by name
+ * @param weight the size of the member's protocol metadata, which distinguishes members in
+ *     responses
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // the broker is expected to respond
 record GroupSpeaker(
     MessageSession session,
     ToIntFunction<ApiKey> versions,
@@ -40,12 +41,12 @@ record GroupSpeaker(
   private static final int INSTANCES_SINCE = 3;
   private static final int TIMEOUT_MS = 10_000;
 
-  /** What is asked for when all is as it should be. */
+  /** The protocol type of a valid request. */
   static final String TYPE = "consumer";
 
   static final String PROTOCOL = "range";
 
-  /** Somebody who has not joined. */
+  /** Creates a client that has not joined the group. */
   GroupSpeaker(
       MessageSession session,
       ToIntFunction<ApiKey> versions,
@@ -88,7 +89,10 @@ record GroupSpeaker(
         JoinGroup.Response.class);
   }
 
-  /** Joins, and will be answered when others have. */
+  /**
+   * Sends JoinGroup without waiting for the response, which arrives when the other members have
+   * joined.
+   */
   void beginJoin() throws IOException {
     session.send(
         ApiKey.JOIN_GROUP, version(ApiKey.JOIN_GROUP), joining(TIMEOUT_MS, TYPE, PROTOCOL));
@@ -120,9 +124,9 @@ record GroupSpeaker(
   }
 
   /**
-   * Asks for its part.
+   * Sends SyncGroup.
    *
-   * @param parts how many bytes each member gets
+   * @param parts the size in bytes of each member's assignment
    */
   SyncGroup.Response sync(String type, String protocol, Map<String, Integer> parts)
       throws IOException {
@@ -133,7 +137,10 @@ record GroupSpeaker(
         SyncGroup.Response.class);
   }
 
-  /** Asks for its part, and will be answered when the leader has assigned. */
+  /**
+   * Sends SyncGroup without waiting for the response, which arrives when the leader has sent the
+   * assignment.
+   */
   void beginSync() throws IOException {
     session.send(ApiKey.SYNC_GROUP, version(ApiKey.SYNC_GROUP), syncing(TYPE, PROTOCOL, Map.of()));
   }
@@ -175,7 +182,7 @@ record GroupSpeaker(
     return leave(new LeaveGroup.Request.MemberIdentity(id, instance, null));
   }
 
-  /** Says who leaves; versions before 3 know of the first only. */
+  /** Sends LeaveGroup for the given members. Versions before 3 send only the first. */
   LeaveGroup.Response leave(LeaveGroup.Request.MemberIdentity... members) throws IOException {
     int version = version(ApiKey.LEAVE_GROUP);
     return session.ask(
@@ -218,9 +225,9 @@ record GroupSpeaker(
   }
 
   /**
-   * Asks for what is committed.
+   * Fetches committed offsets.
    *
-   * @param topic null for all
+   * @param topic the topic, or null for all topics
    */
   OffsetFetch.Response fetch(@Nullable String topic, Integer... partitions) throws IOException {
     int version = version(ApiKey.OFFSET_FETCH);

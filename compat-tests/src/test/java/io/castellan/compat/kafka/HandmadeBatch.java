@@ -9,23 +9,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two records without keys, in the format of 0.11 and later, as no producer of stock's would send
- * them.
+ * A hand-encoded v2 record batch of two records without keys, with producer fields that Apache
+ * Kafka's producer would never send.
  *
- * @param transactionalId of the transaction that they claim to be part of; null for none
+ * @param transactionalId the transactional id to send with the batch, or null for a
+ *     non-transactional batch
  */
 record HandmadeBatch(
     long producerId, int epoch, int sequence, long timestampMs, @Nullable String transactionalId) {
-  /** How many sequence numbers it takes. */
+  /** The number of records, and so of sequence numbers, in the batch. */
   static final int RECORDS = 2;
 
   private static final short TRANSACTIONAL = 1 << 4;
 
   /**
-   * Sends it to partition 0 of a topic and waits for the answer.
+   * Produces the batch to partition 0 of a topic and waits for the response.
    *
-   * @param version of the request: 3 to 8
-   * @return the answer, positioned at the partition's error
+   * @param version the Produce version, from 3 to 8
+   * @return the response, positioned at the partition's error code
    */
   ByteBuffer produce(Socket socket, String topic, int version) throws IOException {
     ByteBuffer frame = ByteBuffer.allocate(500);
@@ -46,7 +47,7 @@ record HandmadeBatch(
     DataInputStream in = new DataInputStream(socket.getInputStream());
     byte[] bytes = new byte[in.readInt()];
     in.readFully(bytes);
-    // Correlation id, one topic and its name, one partition and its number.
+    // Skip the correlation id, topic count, topic name, partition count and partition index.
     return ByteBuffer.wrap(bytes).position(4 + 4 + 2 + topic.length() + 4 + 4);
   }
 
@@ -62,7 +63,8 @@ record HandmadeBatch(
     batch.putLong(timestampMs).putLong(timestampMs);
     batch.putLong(producerId).putShort((short) epoch).putInt(sequence).putInt(RECORDS);
     for (int i = 0; i < RECORDS; i++) {
-      // Length 7: attributes, two deltas, no key, a value of one byte, no headers; all zigzag.
+      // Zigzag-encoded record: length 7, attributes, timestamp and offset deltas, null key,
+      // one-byte value, no headers.
       batch.put(new byte[] {14, 0, 0, (byte) (2 * i), 1, 2, 'v', 0});
     }
     batch.putInt(8, batch.position() - 12);

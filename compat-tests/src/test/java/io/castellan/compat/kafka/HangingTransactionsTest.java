@@ -20,15 +20,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Transactions that no coordinator knows (KIP-664): the broker names them, and {@code
- * kafka-transactions.sh} finds and ends them, with the same words as at Kafka 3.9.2, which the full
- * matrix asks as well.
+ * Tests hanging transactions, which no coordinator knows about (KIP-664). The broker logs them, and
+ * {@code kafka-transactions.sh} finds and aborts them with the same output as on Apache Kafka
+ * 3.9.2, which the full matrix also runs.
  */
 @ExtendWith(LeakCheck.class)
 class HangingTransactionsTest {
   private static final String TOPIC = "t";
 
-  /** Else no batch gets in whose transaction nobody has begun. */
+  /**
+   * Otherwise the broker would reject a transactional batch for a transaction that was never
+   * started.
+   */
   private static final List<String> UNVERIFIED =
       List.of("transaction.partition.verification.enable=false");
 
@@ -40,20 +43,20 @@ class HangingTransactionsTest {
       List.of(HEADER, "t 0 7 0 -1 2 TIME 180", "aborted: ", HEADER, "{0=[value 0, value 1]}");
 
   @Test
-  void areToldOfFoundAndEnded() throws IOException {
+  void hangingTransactionIsLoggedFoundAndAborted() throws IOException {
     try (Workspace workspace = new Workspace("hanging");
         Clerk clerk = new Clerk()) {
       if (Matrix.isFull()) {
         try (Pair stock =
             Pair.stock(StockRelease.KAFKA_3_9_2, workspace.directory("stock"), UNVERIFIED)) {
           leave(stock, clerk);
-          assertEquals(STORY, found(stock, clerk), "by stock");
+          assertEquals(STORY, found(stock, clerk), "on Apache Kafka");
         }
       }
       try (Pair ours = Pair.castellan(workspace.directory("ours"), UNVERIFIED)) {
         leave(ours, clerk);
         Waiting.until(
-            "the broker to name it",
+            "the broker to log the hanging transaction",
             Duration.ofSeconds(60),
             () ->
                 ours.kafka()
@@ -64,7 +67,10 @@ class HangingTransactionsTest {
     }
   }
 
-  /** Two records, and two more that came three hours ago and are part of no transaction. */
+  /**
+   * Produces two plain records, then two transactional records with three-hour-old timestamps and
+   * no transaction.
+   */
   private static void leave(Pair servers, Clerk clerk) throws IOException {
     clerk.createTopic(servers.bootstrap(), TOPIC, 1);
     clerk.write(servers.bootstrap(), TOPIC, 2);

@@ -14,7 +14,10 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Says heartbeats of members of KIP-848 groups to a broker, and writes down what is answered. */
+/**
+ * Sends KIP-848 ConsumerGroupHeartbeat requests to a broker and records the responses in a
+ * transcript.
+ */
 final class HeartbeatScript {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -25,7 +28,7 @@ final class HeartbeatScript {
     this.session = session;
   }
 
-  /** A member's words; whoever says nothing more repeats what it is. */
+  /** The fields of a heartbeat. A null or -1 field means unchanged. */
   record Member(
       String group,
       String id,
@@ -41,7 +44,7 @@ final class HeartbeatScript {
       return new Member(group, id, epoch, null, -1, null, null, null, null);
     }
 
-    /** Says everything, as at a join. */
+    /** Returns a full heartbeat with a topic subscription, as sent on joining. */
     Member reading(List<String> newTopics) {
       return new Member(group, id, epoch, instance, 300_000, newTopics, null, assignor, List.of());
     }
@@ -74,7 +77,7 @@ final class HeartbeatScript {
     }
   }
 
-  /** Waits until somebody answers for a group. */
+  /** Waits until the group's coordinator is available. */
   void awaitCoordinator(String group) {
     Waiting.until(
         "the coordinator of " + group,
@@ -87,14 +90,14 @@ final class HeartbeatScript {
             });
   }
 
-  /** Says it, and writes the answer down. */
+  /** Sends a heartbeat and records the response. */
   ConsumerGroupHeartbeat.Response say(String what, Member member) {
     ConsumerGroupHeartbeat.Response answer = ask(member);
     write(what, answer);
     return answer;
   }
 
-  /** The same until the answer is as it is to be; only that one is written down. */
+  /** Repeats a heartbeat until the response meets the condition, and records only that response. */
   ConsumerGroupHeartbeat.Response sayUntil(
       String what, Member member, Predicate<ConsumerGroupHeartbeat.Response> is) {
     ConsumerGroupHeartbeat.Response[] last = new ConsumerGroupHeartbeat.Response[1];
@@ -157,7 +160,7 @@ final class HeartbeatScript {
     told.append('\n');
   }
 
-  /** Something else that was answered. */
+  /** Records the response to another kind of request. */
   void note(String what, Object answer) {
     told.append("? ").append(what).append('\n').append(answer).append('\n');
   }

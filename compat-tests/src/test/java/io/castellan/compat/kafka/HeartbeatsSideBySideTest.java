@@ -27,13 +27,16 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Members of KIP-848 groups are told what 4.4.0 tells them, whatever they say. */
+/**
+ * Tests that valid and invalid requests from KIP-848 group members get the same responses as on
+ * Apache Kafka 4.4.0.
+ */
 @ExtendWith(LeakCheck.class)
 class HeartbeatsSideBySideTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @Test
-  void tellWhat440Tells() throws Exception {
+  void responsesMatchKafka440() throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     try (Workspace workspace = new Workspace("heartbeats");
         Pair stock = Pair.kraft(StockRelease.KAFKA_4_4_0, workspace.directory("stock"), Jvm.LIGHT);
@@ -93,55 +96,62 @@ class HeartbeatsSideBySideTest {
     List<String> topics = List.of("t");
     script.say("an unknown group", Member.of("none", "m", 3));
     script.say("leaving an unknown group", Member.of("none", "m", -1));
-    script.say("no group", Member.of("", "m", 0).reading(topics));
-    script.say("blanks for a group", Member.of("  ", "m", 0).reading(topics));
-    script.say("no id", Member.of("f", "", 0).reading(topics));
-    script.say("an epoch below all", Member.of("f", "m", -3).reading(topics));
-    script.say("away without an instance", Member.of("f", "m", -2));
-    script.say("an empty instance", Member.of("f", "m", 0).reading(topics).as(""));
-    script.say("a join that says nothing", Member.of("f", "m", 0));
+    script.say("an empty group id", Member.of("", "m", 0).reading(topics));
+    script.say("a blank group id", Member.of("  ", "m", 0).reading(topics));
+    script.say("an empty member id", Member.of("f", "", 0).reading(topics));
+    script.say("an invalid negative epoch", Member.of("f", "m", -3).reading(topics));
+    script.say("a static leave without an instance id", Member.of("f", "m", -2));
+    script.say("an empty instance id", Member.of("f", "m", 0).reading(topics).as(""));
+    script.say("a join without required fields", Member.of("f", "m", 0));
     script.say("a join with partitions", Member.of("f", "m", 0).reading(topics).owning(topic, 1));
     script.say("an unknown assignor", Member.of("f", "m", 0).reading(topics).by("best"));
     script.say("an empty assignor", Member.of("f", "m", 0).reading(topics).by(""));
-    script.say("a wrong expression", Member.of("f", "m", 0).matching("(["));
+    script.say("an invalid regex", Member.of("f", "m", 0).matching("(["));
     script.say("no topics", Member.of("f", "m", 0).reading(List.of()));
-    script.say("a topic that is not there", Member.of("f2", "m", 0).reading(List.of("x")));
+    script.say("an unknown topic", Member.of("f2", "m", 0).reading(List.of("x")));
   }
 
   private static void twoMembers(HeartbeatScript script, Uuid topic) {
     List<String> topics = List.of("t");
-    script.say("the first joins", Member.of("g", "a", 0).reading(topics));
-    script.say("it is alive", Member.of("g", "a", 2));
-    script.say("it says all", Member.of("g", "a", 2).reading(topics).owning(topic, 0, 1, 2, 3));
+    script.say("the first member joins", Member.of("g", "a", 0).reading(topics));
+    script.say("a minimal heartbeat", Member.of("g", "a", 2));
+    script.say(
+        "a full heartbeat", Member.of("g", "a", 2).reading(topics).owning(topic, 0, 1, 2, 3));
     script.say("a later epoch", Member.of("g", "a", 7));
     script.say("an unknown member", Member.of("g", "z", 1));
-    int epoch = script.say("it joins again", Member.of("g", "a", 0).reading(topics)).memberEpoch();
-    // Stock lets a second pass between two assignments; a small group need not wait here.
+    int epoch =
+        script
+            .say("the first member rejoins", Member.of("g", "a", 0).reading(topics))
+            .memberEpoch();
+    // Apache Kafka waits a second between assignments. Castellan does not for small groups.
     script.sayUntil(
-        "the second joins",
+        "the second member joins",
         Member.of("g", "b", 0).reading(topics),
         answer -> answer.memberEpoch() == epoch + 1);
     script.sayUntil(
-        "the first is to give up two",
+        "the first member must revoke two partitions",
         Member.of("g", "a", epoch).reading(topics).owning(topic, 0, 1, 2, 3),
         answer -> {
           var assignment = answer.assignment();
           return assignment != null && assignment.topicPartitions().get(0).partitions().size() == 2;
         });
-    script.say("the first leaves", Member.of("g", "a", -1));
-    script.say("it has left", Member.of("g", "a", 2));
-    script.say("it leaves again", Member.of("g", "a", -1));
-    script.say("the second leaves", Member.of("g", "b", -1));
+    script.say("the first member leaves", Member.of("g", "a", -1));
+    script.say("a heartbeat after leaving", Member.of("g", "a", 2));
+    script.say("the first member leaves again", Member.of("g", "a", -1));
+    script.say("the second member leaves", Member.of("g", "b", -1));
   }
 
   private static void staticMembers(HeartbeatScript script) {
     List<String> topics = List.of("t");
     script.say("a static member", Member.of("s", "a", 0).reading(topics).as("i"));
-    script.say("another of its name", Member.of("s", "b", 0).reading(topics).as("i"));
-    script.say("it goes for a while", Member.of("s", "a", -2).as("i"));
-    script.say("it is back under another id", Member.of("s", "b", 0).reading(topics).as("i"));
-    script.say("the one before", Member.of("s", "a", 2).as("i"));
-    script.say("the one before leaves", Member.of("s", "a", -1).as("i"));
+    script.say(
+        "another member with the same instance id", Member.of("s", "b", 0).reading(topics).as("i"));
+    script.say("the static member leaves temporarily", Member.of("s", "a", -2).as("i"));
+    script.say(
+        "the static member rejoins with a new member id",
+        Member.of("s", "b", 0).reading(topics).as("i"));
+    script.say("a heartbeat with the old member id", Member.of("s", "a", 2).as("i"));
+    script.say("a leave with the old member id", Member.of("s", "a", -1).as("i"));
     script.say("an unknown instance", Member.of("s", "a", 2).as("j"));
   }
 
@@ -156,19 +166,22 @@ class HeartbeatsSideBySideTest {
         }
       }
     }
-    script.note("fetch by nobody", fetch(session, null, -1));
+    script.note("fetch without a member id", fetch(session, null, -1));
     script.note("fetch by the member", fetch(session, "a", 2));
     script.note("fetch at a later epoch", fetch(session, "a", 3));
-    script.note("fetch by a stranger", fetch(session, "z", 2));
+    script.note("fetch by an unknown member", fetch(session, "z", 2));
   }
 
-  /** Of the member that has just committed; 6 is the first version with errors for epochs. */
+  /**
+   * Commits offsets in a transaction for the member that just committed. Version 6 is the first
+   * with member epoch errors.
+   */
   private static void offsetsOfATransaction(
       HeartbeatScript script, MessageSession session, Uuid topic) throws IOException {
-    Waiting.until("a coordinator of transactions", LIMIT, () -> hasCoordinator(session, 1));
+    Waiting.until("the transaction coordinator", LIMIT, () -> hasCoordinator(session, 1));
     InitProducerId.Response[] producer = new InitProducerId.Response[1];
     Waiting.until(
-        "a producer",
+        "a producer id",
         LIMIT,
         () -> {
           producer[0] =

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker of ours and a stock one prove by Kerberos who they are, to each other and to a stock
- * ZooKeeper, as their clients do to them.
+ * Tests Kerberos authentication between a Castellan broker and an Apache Kafka broker, from both to
+ * Apache ZooKeeper, and from clients to the brokers.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIf("io.castellan.compat.harness.Matrix#isFull")
@@ -58,7 +58,8 @@ class KerberizedClusterTest {
   }
 
   @Test
-  void allProveByKerberosWhoTheyAre(@TempDir Path directory) throws Exception {
+  void brokersZooKeeperAndClientsAuthenticateWithKerberos(@TempDir Path directory)
+      throws Exception {
     try (Kdc kdc = new Kdc(Files.createDirectory(directory.resolve("kdc")))) {
       String broker = kdc.login("kafka/localhost");
       Path jaas =
@@ -136,7 +137,7 @@ class KerberizedClusterTest {
         "--replica-assignment",
         "0:1,1:0");
     Waiting.until(
-        "both to be in sync",
+        "both replicas to be in sync",
         Duration.ofSeconds(60),
         () ->
             run(

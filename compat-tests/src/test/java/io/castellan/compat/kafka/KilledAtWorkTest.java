@@ -25,8 +25,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * kill -9 while the broker changes the files of a log that is being written: in the moment in which
- * one is there that it makes for that work.
+ * Kills the broker with SIGKILL during compaction or a log directory move, at the moment when a
+ * temporary file of that operation appears, while a producer writes to the log.
  */
 @ExtendWith(LeakCheck.class)
 class KilledAtWorkTest {
@@ -44,9 +44,9 @@ class KilledAtWorkTest {
     return CastellanProcess.both(directory, zooKeeperPort, kafkaPort, List.of(lines), Jvm.LIGHT);
   }
 
-  /** While segments are copied, and while the copies are put in their place. */
+  /** Kills the broker both while cleaned segments are written and while they are swapped in. */
   @Test
-  void theLastRecordOfEachKeyOutlivesKillsInACompaction() throws Exception {
+  void latestRecordOfEachKeySurvivesCrashDuringCompaction() throws Exception {
     String[] eager = {"log.cleaner.backoff.ms=1", "log.cleaner.min.cleanable.ratio=0"};
     Path log = directory.resolve("kafka/logs/" + TOPIC + "-0");
     ServerProcess server = start(eager);
@@ -68,9 +68,12 @@ class KilledAtWorkTest {
     }
   }
 
-  /** While the log is copied to another directory, and when the copy has just taken its place. */
+  /**
+   * Kills the broker both while the future log is being copied and just after it has replaced the
+   * current log.
+   */
   @Test
-  void everyRecordOutlivesKillsInAMove() throws Exception {
+  void everyRecordSurvivesCrashDuringLogDirMove() throws Exception {
     Path a = Files.createDirectory(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
     String dirs = "log.dirs=" + a + "," + b;
@@ -102,7 +105,10 @@ class KilledAtWorkTest {
     }
   }
 
-  /** A move that was cut short goes on by itself, and of two logs that are alike one goes. */
+  /**
+   * Waits until only one copy of the log remains. An interrupted move resumes by itself, and a
+   * duplicate log is deleted.
+   */
   private static void awaitOneLog(Path a, Path b) {
     Waiting.until(
         "one log in " + a + " and " + b,
@@ -126,13 +132,15 @@ class KilledAtWorkTest {
     return Admin.create(Map.of("bootstrap.servers", bootstrap));
   }
 
-  /** Kills the server as soon as there is a file that was not there, and whose name ends so. */
+  /** Kills the server as soon as a new file with the given suffix appears. */
   private static void killAtSight(
       String ending, Path directory, Set<String> before, ServerProcess server) {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     while (names(directory).stream()
         .noneMatch(name -> name.endsWith(ending) && !before.contains(name))) {
-      assertTrue(System.nanoTime() < deadline, () -> "no " + ending + " in " + names(directory));
+      assertTrue(
+          System.nanoTime() < deadline,
+          () -> "no new file ending in " + ending + " in " + names(directory));
     }
     server.kill();
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** kill -9 in the middle of the work, again and again on one directory. */
+/** Repeatedly kills a broker with SIGKILL under load and restarts it on the same directory. */
 @ExtendWith(LeakCheck.class)
 class KilledBrokerTest {
   private static final int ROUNDS = Matrix.isFull() ? 20 : 2;
@@ -35,29 +35,34 @@ class KilledBrokerTest {
     List<Set<String>> acknowledged = new ArrayList<>();
     try (ToolRunner client = ToolRunner.withOwnClients(StockRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
-        // Small segments, so that the kill comes near a roll now and then.
+        // Use small segments so that some kills happen near a segment roll.
         try (Pair servers = Pair.castellan(directory, List.of("log.segment.bytes=300000"))) {
           assertTrue(
               servers.startTime().compareTo(RESTART_LIMIT) < 0,
-              () -> "start: " + servers.startTime());
+              () -> "restart took " + servers.startTime());
           acknowledged.add(Set.copyOf(loadUntilKilled(client, servers, round)));
         }
         assertKept(client, directory, acknowledged, round);
       }
       for (int round = 0; round < ROUNDS; round++) {
-        assertKept(client, directory, acknowledged, round); // through all the later kills
+        // still present after all later kills
+        assertKept(client, directory, acknowledged, round);
       }
     }
   }
 
-  /** Whatever was under way: making it, filling it, deleting its first records or all of it. */
+  /**
+   * Kills the broker while the topic is being created, written, trimmed with DeleteRecords or
+   * deleted.
+   */
   @Test
-  void keepsEveryAcknowledgedRecordOfATopicThatWasMadeAgain(@TempDir Path directory) {
-    // Where logs begin is written down now and then, so often here that most topics are in it.
+  void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
+    // Checkpoint log start offsets often enough that most incarnations of the topic appear in the
+    // checkpoint.
     List<String> lines = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ToolRunner client = ToolRunner.withOwnClients(StockRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
-        int killAt = 52 + 7 * round; // each of the five steps in turn
+        int killAt = 52 + 7 * round; // hits each of the five steps in turn
         List<String> kept;
         try (Pair servers = Pair.castellan(directory, lines)) {
           kept = untilKilled(client, MakeTopicUntilKilled.class, servers, killAt, round);
@@ -66,11 +71,11 @@ class KilledBrokerTest {
           Set<String> stored = stored(client, directory, round);
           Set<String> lost = new HashSet<>(kept);
           lost.removeAll(stored);
-          assertEquals(Set.of(), lost, "of round " + round);
+          assertEquals(Set.of(), lost, "records lost in round " + round);
           assertEquals(
               1,
               stored.stream().map(KilledBrokerTest::whichTopic).distinct().count(),
-              () -> "records of several topics: " + stored);
+              () -> "records from several incarnations of the topic: " + stored);
         }
       }
     }
@@ -80,7 +85,7 @@ class KilledBrokerTest {
       ToolRunner client, Path directory, List<Set<String>> acknowledged, int round) {
     Set<String> lost = new HashSet<>(acknowledged.get(round));
     lost.removeAll(stored(client, directory, round));
-    assertEquals(Set.of(), lost, "of round " + round);
+    assertEquals(Set.of(), lost, "records lost in round " + round);
   }
 
   private static List<String> loadUntilKilled(ToolRunner client, Pair servers, int round) {
@@ -122,9 +127,7 @@ class KilledBrokerTest {
     return run.lines();
   }
 
-  /**
-   * What a consumer gets of a round from the restarted server, as {@code partition offset value}.
-   */
+  /** Restarts the server and returns the round's records as {@code partition offset value}. */
   private static Set<String> stored(ToolRunner client, Path directory, int round) {
     try (Pair servers = Pair.castellan(directory, List.of())) {
       ToolRun run =
@@ -138,12 +141,15 @@ class KilledBrokerTest {
     }
   }
 
-  /** Of {@code partition offset run-1-topic-record}. */
+  /**
+   * Extracts the topic incarnation from a line of the form {@code partition offset
+   * run-1-topic-record}.
+   */
   private static String whichTopic(String line) {
     return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));
   }
 
-  /** What the values of a round start with. */
+  /** Returns the prefix of the round's record values. */
   private static String name(int round) {
     return "run-" + round + "-";
   }

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A share group reads committed records only, from an hour ago on, and its broker is killed in the
- * midst of it: nothing that was accepted comes again, and nothing is lost.
+ * Kills the broker while a share group reads committed records, starting from one hour ago. No
+ * accepted record may be redelivered and no record may be lost.
  */
 @ExtendWith(LeakCheck.class)
 class KilledShareBrokerTest {
@@ -27,7 +27,7 @@ class KilledShareBrokerTest {
   private final int port = Ports.free();
 
   @Test
-  void aShareGroupGoesOnWhereItWas(@TempDir Path directory) throws Exception {
+  void shareGroupResumesAfterBrokerCrash(@TempDir Path directory) throws Exception {
     Path data = Files.createDirectory(directory.resolve("kafka"));
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(

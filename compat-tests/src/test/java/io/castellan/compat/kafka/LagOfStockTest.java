@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@code castellan lag} tells of stock brokers what it tells of ours. */
+/** Tests that {@code castellan lag} also works against Apache Kafka brokers. */
 @ExtendWith(LeakCheck.class)
 class LagOfStockTest {
   static List<StockRelease> releases() {
@@ -27,7 +27,7 @@ class LagOfStockTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void isToldOfEveryGroup(StockRelease release, @TempDir Path directory) {
+  void reportsConsumerGroupLag(StockRelease release, @TempDir Path directory) {
     try (Pair stock = Pair.stock(release, directory, List.of());
         Clerk clerk = new Clerk()) {
       clerk.createTopic(stock.bootstrap(), "t", 1);

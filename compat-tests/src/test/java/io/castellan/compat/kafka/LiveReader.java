@@ -18,8 +18,8 @@ import org.apache.kafka.common.serialization.LongDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer that reads a topic while it is written: what it was given once must stand there at the
- * end, for only what is committed is given.
+ * Consumes a topic while it is being written, and verifies that every record it received is still
+ * in the log at the end. Consumers must only see committed records.
  */
 final class LiveReader implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -31,7 +31,7 @@ final class LiveReader implements AutoCloseable {
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final Thread thread = new Thread(this::read, "live-reader");
 
-  /** Begins to read. */
+  /** Starts consuming. */
   LiveReader(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.partitions =
@@ -46,7 +46,7 @@ final class LiveReader implements AutoCloseable {
             "bootstrap.servers", bootstrap,
             "isolation.level", "read_committed",
             "enable.auto.commit", "false",
-            // An offset that is gone is a record that was taken back.
+            // An out-of-range offset means that consumed records were truncated.
             "auto.offset.reset", "none");
     try (KafkaConsumer<Long, Long> consumer =
         new KafkaConsumer<>(settings, new LongDeserializer(), new LongDeserializer())) {
@@ -55,7 +55,7 @@ final class LiveReader implements AutoCloseable {
       while (!ending.get()) {
         for (ConsumerRecord<Long, Long> record : consumer.poll(Duration.ofMillis(200))) {
           if (given.get(record.partition()).put(record.offset(), record.value()) != null) {
-            throw new IllegalStateException("given twice: " + record);
+            throw new IllegalStateException("record consumed twice: " + record);
           }
         }
       }
@@ -64,7 +64,9 @@ final class LiveReader implements AutoCloseable {
     }
   }
 
-  /** Reads to the end, and fails unless it was given just what stands there. */
+  /**
+   * Waits until the consumer has caught up, and asserts that it received exactly the given records.
+   */
   void endAndCheck(List<Map<Long, Long>> held) {
     long count = held.stream().mapToLong(Map::size).sum();
     Waiting.until(

@@ -23,16 +23,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a broker where its logs begin and end, what was written when and by which leader, where they
- * lie, and to delete what is in them.
+ * Sends ListOffsets, OffsetForLeaderEpoch, DescribeLogDirs and DeleteRecords requests in every
+ * version, and records the responses.
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // the broker is expected to respond
 final class LogQuestions {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final int CONSUMER = -1;
 
-  /** Partitions of {@link #LOG}. */
+  /** The partitions of the {@link #LOG} topic. */
   private static final int SEGMENTS = 0;
 
   private static final int EMPTY = 1;
@@ -42,7 +42,7 @@ final class LogQuestions {
 
   private static final String LOG = "log";
 
-  /** One partition for each version of DeleteRecords. */
+  /** A topic with one partition for each version of DeleteRecords. */
   private static final String DELETED = "deleted";
 
   private static final Map<String, Map<String, String>> TOPICS =
@@ -59,7 +59,7 @@ final class LogQuestions {
   private final MessageSession session;
   private final AnswerTable table = new AnswerTable();
 
-  /** A time on this machine's clock, by what had been written by then. */
+  /** A wall-clock time at which the log had two segments. */
   private final long whenTwoSegments;
 
   LogQuestions(MessageSession session) throws IOException {
@@ -85,10 +85,13 @@ final class LogQuestions {
     }
   }
 
-  /** Files that are written before and after this have different times. */
+  /**
+   * Waits briefly so that files written before and after have different modification times, and
+   * returns the time.
+   */
   private static long aMomentLater() {
     long begun = System.currentTimeMillis();
-    Waiting.until("the clock", LIMIT, () -> System.currentTimeMillis() > begun + 20);
+    Waiting.until("the clock to advance", LIMIT, () -> System.currentTimeMillis() > begun + 20);
     return System.currentTimeMillis();
   }
 
@@ -108,7 +111,7 @@ final class LogQuestions {
             Produce.Response.class);
     short error = OneBatch.error(answer);
     if (error != 0) {
-      throw new IOException("produce was answered with " + error);
+      throw new IOException("Produce failed with error code " + error);
     }
   }
 
@@ -118,7 +121,7 @@ final class LogQuestions {
         "a producer id",
         LIMIT,
         () -> {
-          session.ask( // which makes the coordinators' topic
+          session.ask( // creates the transaction state topic
               ApiKey.FIND_COORDINATOR,
               4,
               new FindCoordinator.Request("", (byte) 1, List.of("open")),
@@ -164,7 +167,7 @@ final class LogQuestions {
     produce("open", LOG, OPEN_TRANSACTION, records);
   }
 
-  /** The table. */
+  /** Returns the formatted table of responses. */
   String told() {
     return table.toString();
   }
@@ -184,8 +187,9 @@ final class LogQuestions {
     }
     ListOffsets.Request.Partition end = new ListOffsets.Request.Partition(SEGMENTS, -1, -1, 1);
     tell("an unknown topic", version, list(version, CONSUMER, 0, "unknown", end));
-    tell("a client that looks for errors", version, list(version, -2, 0, LOG, end));
-    if (version > 0) { // the first version answers as often as it is asked; ours does not
+    tell("the debugging replica id", version, list(version, -2, 0, LOG, end));
+    if (version > 0) {
+      // in v0, Apache Kafka responds once per duplicate and Castellan does not
       tell("the same partition twice", version, list(version, CONSUMER, 0, LOG, end, end));
     } else {
       for (int most : new int[] {0, 2, 100}) {
@@ -321,14 +325,14 @@ final class LogQuestions {
     List<String> told = new ArrayList<>();
     for (DescribeLogDirs.Response.Result directory : answer.results()) {
       for (DescribeLogDirs.Response.Topic topic : directory.topics()) {
-        if (TOPICS.containsKey(topic.name())) { // others are there for other questions
+        if (TOPICS.containsKey(topic.name())) { // skip the topics of other scenarios
           topic.partitions().forEach(one -> told.add(topic.name() + one));
         }
       }
       told.add(
           " error "
               + directory.errorCode()
-              + ", room "
+              + ", total "
               + Long.signum(directory.totalBytes())
               + ", usable "
               + Long.signum(directory.usableBytes()));
@@ -341,16 +345,16 @@ final class LogQuestions {
 
   void deleteRecords(int version) throws IOException {
     tellDeleted("beyond the end", version, DELETED, version, 10);
-    tellDeleted("before all", version, DELETED, version, -2);
+    tellDeleted("a negative offset", version, DELETED, version, -2);
     tellDeleted("from the start", version, DELETED, version, 0);
     tellDeleted("up to the second", version, DELETED, version, 1);
-    tellDeleted("what is gone", version, DELETED, version, 0);
+    tellDeleted("an offset that is already deleted", version, DELETED, version, 0);
     tellDeleted("all", version, DELETED, version, -1);
     tellDeleted("all again", version, DELETED, version, -1);
     tellDeleted("of no such partition", version, DELETED, NONE, 0);
     tellDeleted("of no such topic", version, "unknown", 0, 0);
     tellDeleted("of a compacted topic", version, "kept", 0, 0);
-    tellDeleted("of a topic that is both", version, "kept-and-deleted", 0, 0);
+    tellDeleted("of a compact,delete topic", version, "kept-and-deleted", 0, 0);
     tellDeleted("of an internal topic", version, "__transaction_state", 0, 0);
   }
 

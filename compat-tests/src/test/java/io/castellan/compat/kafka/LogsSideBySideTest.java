@@ -35,15 +35,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The same is done to the logs of a stock broker and of ours, with two log directories each: what
- * is answered is equal, what lies in the files, byte for byte, and what the beans tell of it.
+ * Performs the same log operations on an Apache Kafka broker and a Castellan broker, each with two
+ * log directories, and compares the responses, the log files byte for byte, and the MBeans.
  */
 @ExtendWith(LeakCheck.class)
 class LogsSideBySideTest {
   private static final int ATTEMPTS = 3;
 
   @Test
-  void sameStepsSameAnswersSameBytes(@TempDir Path root) throws Exception {
+  void responsesLogFilesAndMBeansMatchApacheKafka(@TempDir Path root) throws Exception {
     Path theirs = root.resolve("stock");
     Path ours = Files.createDirectory(root.resolve("castellan"));
     try (ToolRunner client = ToolRunner.forLoad(StockRelease.KAFKA_3_9_2)) {
@@ -72,8 +72,8 @@ class LogsSideBySideTest {
   private record Outcome(List<String> answers, Map<String, String> beans) {}
 
   /**
-   * Now and then a stock broker never ends the move of a log, or does not close the logs of a
-   * directory when it stops: then all begins anew.
+   * Runs the scenario on Apache Kafka with retries, because its broker occasionally never finishes
+   * a log move or does not close a directory's logs at shutdown.
    */
   private static Outcome manageStock(ToolRunner client, Path directory)
       throws IOException, JMException {
@@ -96,20 +96,23 @@ class LogsSideBySideTest {
     return Files.exists(directory.resolve(logDir).resolve(".kafka_cleanshutdown"));
   }
 
-  /** Beans that came after the stock release. */
+  /** Matches MBeans that are newer than the Apache Kafka release under test. */
   private static final String LATER = ".*AddPartitionsToTxnManager.*";
 
-  /** Every bean of ours is one of stock's, with its attributes. */
+  /** Checks that every Castellan MBean and attribute also exists in Apache Kafka. */
   private static void requireKnown(Map<String, String> stock, Map<String, String> ours) {
     Set<String> unknown = kinds(ours);
     unknown.removeAll(kinds(stock));
     unknown.removeIf(kind -> kind.matches(LATER));
     if (!unknown.isEmpty()) {
-      throw new IllegalStateException("beans that stock does not have: " + unknown);
+      throw new IllegalStateException("MBeans that Apache Kafka does not have: " + unknown);
     }
   }
 
-  /** What was counted is equal; the beans of a log may come a moment after the log. */
+  /**
+   * Checks that the counts are equal. A log's MBeans may be registered slightly after the log, so
+   * the caller retries.
+   */
   private static void requireCounted(Map<String, String> stock, Map<String, String> ours) {
     int equal = 0;
     for (var one : ours.entrySet()) {
@@ -125,14 +128,14 @@ class LogsSideBySideTest {
       }
     }
     if (equal <= 8) {
-      throw new IllegalStateException("beans: " + ours);
+      throw new IllegalStateException("too few comparable MBeans: " + ours);
     }
   }
 
   /**
-   * Names without requests and versions, since this broker serves newer ones than the stock one,
-   * and without topics: stock loses the beans of a log that it has moved to another directory, and
-   * now and then the directory.
+   * Returns the MBean names with request, version and topic replaced by wildcards. Castellan serves
+   * newer requests than the Apache broker, and Apache Kafka loses the MBeans of a log that it has
+   * moved to another directory, and occasionally those of the directory.
    */
   private static Set<String> kinds(Map<String, String> beans) {
     return beans.keySet().stream()
@@ -164,7 +167,7 @@ class LogsSideBySideTest {
       try (JmxView beans = JmxView.of(servers.kafka().pid(), "kafka.*:*")) {
         Map<String, String> told = new TreeMap<>();
         Waiting.until(
-            "beans of what there is",
+            "the MBeans to match",
             Duration.ofSeconds(90),
             () -> {
               told.clear();
@@ -177,7 +180,7 @@ class LogsSideBySideTest {
     }
   }
 
-  /** The files of the logs whose batches are the same each time, wherever they lie. */
+  /** Returns the files of the logs with deterministic contents, from either log directory. */
   @SuppressWarnings("NullAway") // a file in a directory has a parent
   private static SortedMap<String, Path> files(Path directory) throws IOException {
     TreeMap<String, Path> found = new TreeMap<>();
@@ -195,8 +198,9 @@ class LogsSideBySideTest {
   }
 
   /**
-   * The one that was moved has other segments' ends, as its copy came in other pieces; and stock
-   * waits for its next look at retention before it deletes what DeleteRecords has left behind.
+   * Returns whether a log's files are compared. The moved log is excluded because it is copied in
+   * different chunks and so has other segment boundaries. The log trimmed by DeleteRecords is
+   * excluded because Apache Kafka deletes its segments only at the next retention check.
    */
   private static boolean isCompared(String log) {
     return log.matches("(files-(gzip|snappy|lz4|zstd)|changed|kept)-0");

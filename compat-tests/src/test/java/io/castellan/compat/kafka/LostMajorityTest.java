@@ -18,8 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Two of three ZooKeeper servers are gone for longer than a session lasts, the leader among them:
- * killed, and then stopped with their connections open. Brokers have nobody to ask, and serve on.
+ * Takes two of three ZooKeeper servers, including the leader, away for longer than the session
+ * timeout: first by killing them, then by pausing them with their connections open. The brokers
+ * must keep serving without ZooKeeper.
  */
 @ExtendWith(LeakCheck.class)
 class LostMajorityTest {
@@ -34,14 +35,14 @@ class LostMajorityTest {
           "offsets.topic.replication.factor=3",
           "controlled.shutdown.retry.backoff.ms=500");
 
-  /** A sample in every build. */
+  /** Returns one layout in the default build and all of them in the full matrix. */
   static List<EnsembleCast> casts() {
     return Matrix.isFull() ? List.of(EnsembleCast.values()) : List.of(EnsembleCast.ALL_OURS);
   }
 
   @ParameterizedTest
-  @MethodSource("casts")
-  void brokersServeOnAndAreWholeAgain(EnsembleCast cast, @TempDir Path directory) {
+  @MethodSource("layouts")
+  void brokersKeepServingAndRecoverAfterQuorumLoss(EnsembleCast cast, @TempDir Path directory) {
     try (Members ensemble = new Members(directory)) {
       cast.start(ensemble, ensemble.ids());
       String connect =
@@ -73,7 +74,7 @@ class LostMajorityTest {
           reader.endAndCheck(records.endAndCheck());
         }
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        brokers.forEach(ServerProcess::stop); // which complains if one has ended by itself
+        brokers.forEach(ServerProcess::stop); // fails if a broker has already exited
         ReplicaFiles.assertAlike(
             IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
       }
@@ -81,13 +82,13 @@ class LostMajorityTest {
     }
   }
 
-  /** The leader and another one. */
+  /** Returns the ids of the leader and one follower. */
   private static List<Integer> majority(Members ensemble) {
     int leader = ensemble.awaitLeader();
     return List.of(leader, leader % ensemble.ids().size() + 1);
   }
 
-  /** Fails when records are held up for long. */
+  /** Asserts that records keep being acknowledged for the given time. */
   private static void awaitRecordsFor(Duration time, NumberedRecords records) {
     long until = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < until) {
@@ -95,7 +96,7 @@ class LostMajorityTest {
     }
   }
 
-  /** Brokers are registered, have a controller, and take up what it decides. */
+  /** Asserts that the brokers are registered, have a controller, and apply its decisions. */
   private static void assertWhole(MixedCluster cluster, Members ensemble, String how) {
     ensemble.awaitLeader();
     cluster.awaitInSync("t", BROKERS, PARTITIONS);

@@ -16,21 +16,23 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ten minutes in which something always fails, while idempotent producers write with acks=all,
- * another one in transactions, and consumers read what is committed. A build runs {@link
- * FailoverTest} only.
+ * Injects random faults for ten minutes while idempotent producers write with acks=all, another
+ * producer writes in transactions, and read_committed consumers read. The default build runs only
+ * {@link FailoverTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class ManyFaultsTest {
   private static final Duration TIME =
       Duration.ofSeconds(Integer.getInteger("castellan.seconds", 600));
   private static final int PARTITIONS = 3;
 
-  /** Longer than a session lasts, or shorter. */
+  /**
+   * The maximum fault duration, chosen so that some faults outlast the ZooKeeper session timeout.
+   */
   private static final int LONGEST_MS = 12_000;
 
-  /** What may happen. */
+  /** The faults to inject. */
   private enum Fault {
     KILL,
     KILL_ALL,
@@ -48,7 +50,7 @@ class ManyFaultsTest {
   }
 
   @Test
-  void loseNothingRepeatNothingAndKeepTheOrder(@TempDir Path directory) {
+  void recordsAreNotLostDuplicatedOrReordered(@TempDir Path directory) {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
     List<String> history = new ArrayList<>();
@@ -61,7 +63,8 @@ class ManyFaultsTest {
           NumberedTransactions transactions =
               new NumberedTransactions(cluster.bootstrap(), "tx", PARTITIONS);
           LiveReader readerOfCommitted = new LiveReader(cluster.bootstrap(), "tx", PARTITIONS)) {
-        transactions.awaitCommit(); // the coordinator's topic is made while all are there
+        // create the transaction state topic while all brokers are up
+        transactions.awaitCommit();
         long end = System.nanoTime() + TIME.toNanos();
         while (System.nanoTime() < end) {
           Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
@@ -92,7 +95,7 @@ class ManyFaultsTest {
     }
   }
 
-  /** Lets something fail for a while, and mends it. */
+  /** Injects a fault for the given time and then repairs it. */
   private static void inflict(FragileCluster cluster, Fault fault, int broker, int lastingMs) {
     switch (fault) {
       case KILL -> {
@@ -108,7 +111,7 @@ class ManyFaultsTest {
           cluster.start((broker + id) % FragileCluster.BROKERS);
         }
       }
-      case NEW_DISK -> { // all go, and whoever has lost everything is back first
+      case NEW_DISK -> { // kill all; the broker with the empty disk restarts first
         awaitInSync(cluster.cluster());
         for (int id = 0; id < FragileCluster.BROKERS; id++) {
           cluster.kill(id);
@@ -154,7 +157,7 @@ class ManyFaultsTest {
     }
   }
 
-  /** How long a fault lasts is part of it: nothing is waited for. */
+  /** Sleeps for the fault's duration. There is no condition to wait for. */
   private static void last(int millis) {
     long until = System.nanoTime() + Duration.ofMillis(millis).toNanos();
     for (long now = System.nanoTime(); now < until; now = System.nanoTime()) {

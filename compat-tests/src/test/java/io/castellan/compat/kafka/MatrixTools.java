@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The tools of a release, in the words that it wants to hear: they changed with the years. */
+/** Runs one release's command-line tools with the options that this release expects. */
 final class MatrixTools {
   private final ToolRunner tools;
   private final Pair servers;
@@ -26,7 +26,7 @@ final class MatrixTools {
     this.release = tools.release();
   }
 
-  /** Makes topics as the tool does that knows no broker, only ZooKeeper; later ones leave it be. */
+  /** Creates topics through ZooKeeper with the 0.8 tool. Does nothing for later releases. */
   void createTopicsOnZooKeeper(String... topics) {
     if (release.isAtLeast(0, 9)) {
       return;
@@ -39,7 +39,7 @@ final class MatrixTools {
     }
   }
 
-  /** Types lines of {@code key:value} into the console producer. */
+  /** Sends {@code key:value} lines through the console producer. */
   void produce(String topic, String codec, List<String> lines) {
     ToolRun run =
         tools.runWithInput(
@@ -53,7 +53,7 @@ final class MatrixTools {
     assertEquals(0, run.exitCode(), run::err);
   }
 
-  /** The records that the console consumer shows: key, tabulator, value. */
+  /** Returns the records that the console consumer prints, as tab-separated key and value. */
   List<String> consume(String topic, int count, String group) {
     Words words = words("--topic", topic).and("--from-beginning");
     words.and("--max-messages", String.valueOf(count)).and("--property", "print.key=true");
@@ -68,7 +68,10 @@ final class MatrixTools {
     return shown(words, group).lines().stream().filter(line -> line.contains("\t")).toList();
   }
 
-  /** The next records for a group of 0.8 that keeps its offsets in Kafka, not in ZooKeeper. */
+  /**
+   * Consumes the next records with a 0.8 consumer group that stores its offsets in Kafka instead of
+   * ZooKeeper.
+   */
   List<String> consumeOn(String topic, int count, String group, boolean fromBeginning) {
     Words words = words("--zookeeper", servers.connect()).and("--topic", topic);
     words.and("--max-messages", String.valueOf(count)).and("--property", "print.key=true");
@@ -82,7 +85,10 @@ final class MatrixTools {
         .toList();
   }
 
-  /** Else the tools before 0.10.1 take the one that reads ZooKeeper. */
+  /**
+   * Returns whether the tools need {@code --new-consumer}. Before 0.10.1 they default to the
+   * ZooKeeper-based consumer.
+   */
   private boolean asksForTheNewConsumer() {
     return !release.isAtLeast(0, 10) || release == StockRelease.KAFKA_0_10_0_1;
   }
@@ -104,7 +110,7 @@ final class MatrixTools {
     return run;
   }
 
-  /** What GetOffsetShell shows of a topic of one partition. */
+  /** Returns the output of GetOffsetShell for a topic with one partition. */
   String endOffset(String topic) {
     return run(
             StockTool.GET_OFFSETS,
@@ -114,7 +120,7 @@ final class MatrixTools {
         .strip();
   }
 
-  /** What the tool for groups shows: a list of them, or the offsets of one. */
+  /** Returns the list of groups, or for 0.8 the offsets of the given group. */
   String groups(String group, String topic) {
     if (!release.isAtLeast(0, 9)) {
       return run(
@@ -129,7 +135,7 @@ final class MatrixTools {
         .out();
   }
 
-  /** What the tool shows of the offsets of a group without members: nothing before 0.10.2. */
+  /** Describes the offsets of an empty group. Tools before 0.10.2 print nothing. */
   String offsets(String group) {
     return run(
             StockTool.CONSUMER_GROUPS,
@@ -137,7 +143,10 @@ final class MatrixTools {
         .out();
   }
 
-  /** Runs the tools that measure, which end once all records have gone through. */
+  /**
+   * Runs the producer and consumer performance tools, which exit once all records have been
+   * processed.
+   */
   void measure(String topic, int count) {
     String records = String.valueOf(count);
     String brokers = "bootstrap.servers=" + bootstrap();
@@ -187,7 +196,7 @@ final class MatrixTools {
     return left.toArray(String[]::new);
   }
 
-  /** A command line in the making. */
+  /** A mutable list of command-line arguments. */
   private record Words(List<String> list) {
     Words and(String... more) {
       list.addAll(List.of(more));

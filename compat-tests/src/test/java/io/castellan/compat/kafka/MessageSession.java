@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to a broker that sends any message in any version, and reads what is answered. */
+/**
+ * A blocking connection to a broker that can send any request in any version and decode the
+ * response.
+ */
 public final class MessageSession implements AutoCloseable {
   private static final int FIRST_FLEXIBLE_HEADER = 1;
   private static final Codecs CODECS = Codecs.interpreted();
@@ -26,7 +29,7 @@ public final class MessageSession implements AutoCloseable {
   private Socket socket;
   private DataInputStream in;
 
-  /** Connects to a port of 127.0.0.1. */
+  /** Connects to a port on 127.0.0.1. */
   public MessageSession(int port) throws IOException {
     this.port = port;
     this.socket = connect();
@@ -43,14 +46,14 @@ public final class MessageSession implements AutoCloseable {
     return new DataInputStream(new BufferedInputStream(socket.getInputStream()));
   }
 
-  /** Sends a request that is not answered. */
+  /** Sends a request without reading a response. */
   <Q extends Record> void send(ApiKey api, int version, Q request) throws IOException {
     write(encoded(api, version, request));
   }
 
-  /** A request as it goes over the wire. */
+  /** Encodes a request as a complete frame. */
   public static <Q extends Record> byte[] encoded(ApiKey api, int version, Q request) {
-    @SuppressWarnings("unchecked") // the class of a record that is not generic
+    @SuppressWarnings("unchecked") // request records are not generic
     Class<Q> type = (Class<Q>) request.getClass();
     OutboundFrame frame =
         OutboundFrame.request(
@@ -72,19 +75,19 @@ public final class MessageSession implements AutoCloseable {
     return bytes;
   }
 
-  /** Sends what was {@link #encoded}. */
+  /** Sends a frame produced by {@link #encoded}. */
   public void write(byte[] request) throws IOException {
     socket.getOutputStream().write(request);
   }
 
-  /** The answer to the first request that has none yet, to be {@link #decoded}. */
+  /** Reads the next response frame, which can be passed to {@link #decoded}. */
   public byte[] read() throws IOException {
     byte[] bytes = new byte[in.readInt()];
     in.readFully(bytes);
     return bytes;
   }
 
-  /** An answer from its bytes. */
+  /** Decodes a response frame. */
   public static <R extends Record> R decoded(
       ApiKey api, int version, Class<R> answer, byte[] bytes) {
     boolean tagged = api.responseHeaderVersion(version) >= FIRST_FLEXIBLE_HEADER;
@@ -94,7 +97,10 @@ public final class MessageSession implements AutoCloseable {
         .read(Unpooled.wrappedBuffer(bytes, header, bytes.length - header));
   }
 
-  /** Asks; null if the broker closes the connection, after which there is a new one. */
+  /**
+   * Sends a request and returns its response. If the broker closes the connection, reconnects and
+   * returns null.
+   */
   public <Q extends Record, R extends Record> @Nullable R ask(
       ApiKey api, int version, Q request, Class<R> answer) throws IOException {
     send(api, version, request);

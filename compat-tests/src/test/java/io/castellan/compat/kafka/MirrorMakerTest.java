@@ -27,11 +27,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Both generations of MirrorMaker copy between a stock cluster and ours, either way. Takes minutes,
- * so it runs in the full matrix only.
+ * Tests MirrorMaker 1 and 2 in both directions between an Apache Kafka cluster and a Castellan
+ * cluster. It takes minutes, so it runs only in the full matrix.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class MirrorMakerTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
@@ -41,10 +41,13 @@ class MirrorMakerTest {
     return Matrix.isFull();
   }
 
-  /** Each topic appears on the other side under its cluster's name, with its groups' offsets. */
+  /**
+   * Each topic must appear in the other cluster with the source cluster's name as prefix, along
+   * with its groups' offsets.
+   */
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#connect")
-  void theSecondKeepsBothClustersAlike(StockRelease release, @TempDir Path directory)
+  void mirrorMaker2ReplicatesInBothDirections(StockRelease release, @TempDir Path directory)
       throws IOException {
     Path own = Files.createDirectory(directory.resolve("mirror"));
     try (Pair stock = Pair.stock(Files.createDirectory(directory.resolve("stock")), List.of());
@@ -63,7 +66,7 @@ class MirrorMakerTest {
       ServerProcess mirror = mirror(release, own, stock, ours);
       try {
         awaitCopies(clerk, stock, ours, 1);
-        // Newer ones translate no offset from before their start.
+        // Newer releases do not translate offsets from before their start.
         awaitGroup(clerk, ours, "stock.t");
         awaitGroup(clerk, stock, "ours.t");
         mirror.kill();
@@ -81,7 +84,10 @@ class MirrorMakerTest {
     }
   }
 
-  /** Twice as many as before, half of them with new values: they cannot be taken for old ones. */
+  /**
+   * Writes twice as many records as before. Half of the values are new, so they cannot be mistaken
+   * for duplicates.
+   */
   private static void write(Clerk clerk, Map<String, Pair> sides) {
     sides.values().forEach(side -> clerk.write(side.bootstrap(), "t", 2 * RECORDS));
   }
@@ -130,13 +136,16 @@ class MirrorMakerTest {
     awaitCopy(clerk, ours, "t", stock, "ours.t", times);
   }
 
-  /** Until each partition holds what the original does; who was killed may repeat some records. */
+  /**
+   * Waits until each partition of the copy has the source's records. A MirrorMaker that was killed
+   * may have duplicated some.
+   */
   private static void awaitCopy(
       Clerk clerk, Pair from, String topic, Pair to, String copy, int times) {
     Map<Integer, List<String>> expected = clerk.values(from.bootstrap(), topic);
     assertEquals(times * RECORDS, expected.values().stream().mapToInt(List::size).sum());
     Waiting.until(
-        copy + " to be like " + topic,
+        copy + " to match " + topic,
         LIMIT,
         () -> {
           if (!clerk
@@ -160,7 +169,7 @@ class MirrorMakerTest {
     return distinct;
   }
 
-  /** Until the group has an offset in each partition of the copy. */
+  /** Waits until the group has an offset for each partition of the copy. */
   private static void awaitGroup(Clerk clerk, Pair side, String copy) {
     Waiting.until(
         "offsets in " + copy,
@@ -182,9 +191,11 @@ class MirrorMakerTest {
         .orElse(described);
   }
 
-  /** The program of Kafka up to 3.x: a consumer and a producer, under the same names. */
+  /**
+   * MirrorMaker 1, shipped up to Kafka 3.x, is a consumer and a producer and keeps the topic names.
+   */
   @Test
-  void theFirstCopiesEitherWay(@TempDir Path directory) throws IOException {
+  void mirrorMaker1ReplicatesInBothDirections(@TempDir Path directory) throws IOException {
     try (Pair stock = Pair.stock(Files.createDirectory(directory.resolve("stock")), List.of());
         Pair ours = Pair.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
         Clerk clerk = new Clerk()) {

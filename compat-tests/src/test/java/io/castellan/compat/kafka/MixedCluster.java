@@ -28,11 +28,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Brokers of ours and of stock on one ZooKeeper, each known by its id, and a user with tools. */
+/**
+ * A test cluster of Castellan and Apache Kafka brokers on one ZooKeeper, with helpers that run
+ * Kafka's tools against it.
+ */
 final class MixedCluster implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** ZooKeeper's operation. */
+  /** The opcode of ZooKeeper's exists request. */
   private static final int EXISTS = 3;
 
   private final Path directory;
@@ -43,9 +46,11 @@ final class MixedCluster implements AutoCloseable {
   private final Map<Integer, ServerProcess> brokers = new TreeMap<>();
 
   /**
-   * @param connect where ZooKeeper is
-   * @param lines of every broker's server.properties
-   * @param tools whose release the user has
+   * Creates the cluster without starting a broker.
+   *
+   * @param connect the ZooKeeper connect string
+   * @param lines the server.properties lines for every broker
+   * @param tools the release whose tools are used
    */
   MixedCluster(Path directory, String connect, List<String> lines, StockRelease tools) {
     this.directory = directory;
@@ -55,30 +60,33 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a broker of ours, on what its directory holds. It waits by itself until ZooKeeper has
-   * forgotten a stock one that was killed.
+   * Starts a Castellan broker on its existing directory. The broker itself waits for the
+   * registration of a killed Apache broker to expire.
    */
   ServerProcess startOurs(int id, String... more) {
     return started(
         id, CastellanProcess.kafka(directory(id), port(id), connect, settings(id, more)));
   }
 
-  /** Starts a stock broker, on what its directory holds. */
+  /** Starts an Apache Kafka broker on its existing directory. */
   ServerProcess startStock(int id, StockRelease release, String... more) {
     awaitUnregistered(id);
     return started(
         id, StockServers.kafka(release, directory(id), port(id), connect, settings(id, more)));
   }
 
-  /** Waits until ZooKeeper has forgotten a broker that was killed: its id is taken until then. */
+  /**
+   * Waits until a killed broker's registration has expired, because its id cannot be reused before
+   * then.
+   */
   private void awaitUnregistered(int id) {
     awaitUnregistered(Integer.parseInt(connect.substring(connect.lastIndexOf(':') + 1)), id);
   }
 
-  /** The same on any ZooKeeper. */
+  /** Waits until the broker id is no longer registered in the ZooKeeper on the given port. */
   static void awaitUnregistered(int port, int id) {
     Waiting.until(
-        "broker " + id + " to be forgotten",
+        "broker " + id + " to be unregistered",
         LIMIT,
         () -> {
           try (RawSession session = RawSession.open(port)) {
@@ -103,7 +111,7 @@ final class MixedCluster implements AutoCloseable {
     return all.toArray(new String[0]);
   }
 
-  /** The last one of this id. */
+  /** Returns the most recently started broker with this id. */
   ServerProcess broker(int id) {
     ServerProcess broker = brokers.get(id);
     if (broker == null) {
@@ -116,14 +124,14 @@ final class MixedCluster implements AutoCloseable {
     return ports.computeIfAbsent(id, unused -> Ports.free());
   }
 
-  /** All brokers that have been started, as clients are told of them. */
+  /** Returns the bootstrap servers of all brokers that have been started. */
   String bootstrap() {
     return ports.values().stream()
         .map(port -> "127.0.0.1:" + port)
         .collect(Collectors.joining(","));
   }
 
-  /** Where a broker keeps its files. */
+  /** Returns a broker's data directory. */
   Path directory(int id) {
     try {
       return Files.createDirectories(directory.resolve("broker-" + id));
@@ -132,12 +140,15 @@ final class MixedCluster implements AutoCloseable {
     }
   }
 
-  /** Runs a tool against a broker, which must succeed; {@code options} are words without quotes. */
+  /**
+   * Runs a tool against a broker and asserts that it succeeds. The options are separated by spaces,
+   * without quoting.
+   */
   String run(int id, StockTool tool, String options) {
     return run(id, tool, List.of(), options);
   }
 
-  /** Runs a tool of 2.7 or older that works on ZooKeeper itself, and must succeed. */
+  /** Runs a tool from 2.7 or older directly against ZooKeeper and asserts that it succeeds. */
   String runOnZooKeeper(StockTool tool, String options) {
     List<String> words = new ArrayList<>(List.of("--zookeeper", connect));
     words.addAll(List.of(options.split(" ")));
@@ -146,7 +157,10 @@ final class MixedCluster implements AutoCloseable {
     return run.out();
   }
 
-  /** The same as {@link #run(int, StockTool, String)}, typing these lines. */
+  /**
+   * Runs a tool against a broker with the given lines on its standard input, and asserts that it
+   * succeeds.
+   */
   String run(int id, StockTool tool, List<String> input, String options) {
     List<String> words = new ArrayList<>(List.of("--bootstrap-server", "127.0.0.1:" + port(id)));
     words.addAll(List.of(options.split(" ")));
@@ -156,9 +170,9 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until a broker describes a topic like this.
+   * Waits until a broker's description of the topic matches.
    *
-   * @param lines what each partition's line holds, by partition
+   * @param lines the text that each partition's line must contain, in partition order
    */
   void awaitDescribed(int id, String topic, String... lines) {
     Waiting.until(
@@ -183,7 +197,7 @@ final class MixedCluster implements AutoCloseable {
         });
   }
 
-  /** Makes a topic with a replica on every broker, led by each in turn. */
+  /** Creates a topic with a replica on every broker and leaders assigned round-robin. */
   void createSpread(String topic, int partitions) {
     List<Integer> ids = List.copyOf(ports.keySet());
     String assignment =
@@ -200,7 +214,7 @@ final class MixedCluster implements AutoCloseable {
         "--create --topic " + topic + " --replica-assignment " + assignment);
   }
 
-  /** Who leads the first partition of a topic. */
+  /** Returns the leader of the topic's first partition. */
   int leader(String topic) {
     String found = describe(topic);
     Matcher leader = Pattern.compile("Leader: (\\d+)").matcher(found);
@@ -208,7 +222,7 @@ final class MixedCluster implements AutoCloseable {
     return Integer.parseInt(leader.group(1));
   }
 
-  /** What the first broker that lives says of a topic. */
+  /** Describes the topic through the first live broker. */
   private String describe(String topic) {
     int id =
         brokers.entrySet().stream()
@@ -219,7 +233,7 @@ final class MixedCluster implements AutoCloseable {
     return run(id, StockTool.TOPICS, "--describe --topic " + topic);
   }
 
-  /** Waits until so many replicas of each partition of a topic are in sync. */
+  /** Waits until each partition of the topic has an ISR of the given size. */
   void awaitInSync(String topic, int replicas, int partitions) {
     Pattern full = Pattern.compile("Isr: \\d+(,\\d+){" + (replicas - 1) + "}\\b(?!,)");
     Waiting.until(
@@ -234,11 +248,11 @@ final class MixedCluster implements AutoCloseable {
         });
   }
 
-  /** Waits until a broker leads a partition of a topic of which no other replica is in sync. */
+  /** Waits until the broker leads a partition of the topic and is its only ISR member. */
   void awaitAloneInSync(String topic, int id) {
     Pattern alone = Pattern.compile("Leader: " + id + "\\s.*Isr: " + id + "\\b(?!,)");
     Waiting.until(
-        "broker " + id + " to be the only one in sync",
+        "broker " + id + " to be the only ISR member",
         LIMIT,
         () -> {
           String found = describe(topic);
@@ -249,7 +263,7 @@ final class MixedCluster implements AutoCloseable {
         });
   }
 
-  /** Kills what still runs: a test that ends well has stopped its brokers. */
+  /** Kills any brokers that are still running. A test that passes has already stopped them. */
   @Override
   public void close() {
     brokers.values().stream().filter(ServerProcess::isAlive).forEach(ServerProcess::kill);

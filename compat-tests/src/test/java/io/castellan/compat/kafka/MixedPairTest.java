@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Half of ours with half of stock's. */
+/**
+ * Tests an Apache Kafka broker on Castellan's ZooKeeper, and a Castellan broker on Apache
+ * ZooKeeper.
+ */
 @ExtendWith(LeakCheck.class)
 class MixedPairTest {
   private final int zooKeeperPort = Ports.free();
@@ -25,7 +28,7 @@ class MixedPairTest {
   private final String connect = "127.0.0.1:" + zooKeeperPort;
 
   @Test
-  void stockBrokerRunsOnOurZooKeeper(@TempDir Path directory) {
+  void apacheBrokerRunsOnCastellanZooKeeper(@TempDir Path directory) {
     try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, zooKeeperPort);
         ServerProcess broker =
             StockServers.kafka(StockRelease.KAFKA_3_4_1, directory, kafkaPort, connect)) {
@@ -36,7 +39,7 @@ class MixedPairTest {
   }
 
   @Test
-  void ourBrokerRunsOnAStockZooKeeper(@TempDir Path directory) {
+  void castellanBrokerRunsOnApacheZooKeeper(@TempDir Path directory) {
     try (ServerProcess zooKeeper =
             StockServers.zooKeeper(StockRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
         ServerProcess broker = CastellanProcess.kafka(directory, kafkaPort, connect)) {

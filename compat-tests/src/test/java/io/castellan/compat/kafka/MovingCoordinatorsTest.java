@@ -18,15 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The coordinators of groups and of transactions move from broker to broker, as each is killed or
- * stopped in turn: no offset is forgotten and no transaction done by halves.
+ * Moves the group and transaction coordinators between brokers by killing or stopping each in turn.
+ * No committed offset may be lost and every transaction must stay atomic.
  */
 @ExtendWith(LeakCheck.class)
 class MovingCoordinatorsTest {
   private static final StockRelease STOCK = StockRelease.KAFKA_3_4_1;
   private static final int TURNS = Matrix.isFull() ? 6 : 1;
 
-  /** So many that the copy is not done before the last turn. */
+  /** Enough records that the copy is still running at the last failover. */
   private static final int RECORDS = Matrix.isFull() ? 60_000 : 3_000;
 
   private static final List<String> LINES =
@@ -40,14 +40,17 @@ class MovingCoordinatorsTest {
           "transaction.state.log.min.isr=1",
           "transaction.state.log.num.partitions=1");
 
-  /** Who is who: ours alone in every build, and with stock ones where it may take long. */
+  /**
+   * Returns the layouts (O for Castellan, S for Apache Kafka). Mixed clusters run only in the full
+   * matrix.
+   */
   static List<String> casts() {
     return Matrix.isFull() ? List.of("OOO", "OSO", "SOS") : List.of("OOO");
   }
 
   @ParameterizedTest
-  @MethodSource("casts")
-  void forgetNothing(String cast, @TempDir Path directory) {
+  @MethodSource("layouts")
+  void offsetsAndTransactionsSurviveCoordinatorFailover(String cast, @TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");

@@ -20,7 +20,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What only the tools of 4.x can ask for: share groups, streams groups, metrics of clients. */
+/**
+ * Runs the commands that only the Kafka 4.x tools have, for share groups, streams groups and client
+ * metrics.
+ */
 final class NewToolsScript {
   private final ToolSession session;
   private final Path directory;
@@ -31,9 +34,9 @@ final class NewToolsScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param directory for files, new and empty
+   * @param directory an empty directory for temporary files
    */
   static void play(ToolSession session, Path directory) {
     NewToolsScript script = new NewToolsScript(session, directory);
@@ -45,7 +48,10 @@ final class NewToolsScript {
     script.raiseFeatures();
   }
 
-  /** This part the tools know since 3.7, but no broker on ZooKeeper. */
+  /**
+   * Runs kafka-client-metrics, which exists since 3.7 but which Apache brokers do not support in
+   * ZooKeeper mode.
+   */
   static void askForMetrics(ToolSession session) {
     session.run(CLIENT_METRICS, "--list");
     session.run(
@@ -112,7 +118,7 @@ final class NewToolsScript {
       session.run(SHARE_GROUPS, "--describe --group s");
       session.run(SHARE_GROUPS, "--describe --group s --verbose");
       session.run(SHARE_GROUPS, "--describe --group s --state");
-      // Epochs are counted otherwise: stock's has grown once more by then.
+      // The epochs are not compared, because Apache Kafka's has been bumped once more by now.
       session.run(
           SHARE_GROUPS, "--describe --group s --state --verbose", "(?m)^s \\S+ \\S+ Stable");
       session.run(SHARE_GROUPS, "--describe --group s --members");
@@ -208,8 +214,8 @@ final class NewToolsScript {
   }
 
   /**
-   * Of 4.4.0's features only this one means anything with ZooKeeper. Refusals are in the words of
-   * 3.9.2: see {@link AdminScript}.
+   * Updates transaction.version, the only 4.4.0 feature that applies in ZooKeeper mode. Error
+   * messages follow 3.9.2 and are compared in {@link AdminScript}.
    */
   private void raiseFeatures() {
     String level = "transaction.version SupportedMinVersion: 0 SupportedMaxVersion: 2";
@@ -227,7 +233,7 @@ final class NewToolsScript {
     session.run(FEATURES, "upgrade --feature transaction.version=2 --dry-run");
   }
 
-  /** The order of rows is that of a hash table. */
+  /** Lists the groups and sorts the output, whose row order is arbitrary. */
   private void groups(String filter) {
     session.sorted(GROUPS, "--list" + filter);
   }

@@ -14,14 +14,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What 4.x brought, by its own tools, against 4.4.0, which has no ZooKeeper, and ours. */
+/**
+ * Runs the Kafka 4.x tools against Castellan and Apache Kafka 4.4.0 in KRaft mode, and compares
+ * their output.
+ */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class NewToolsSideBySideTest {
   private static final Workspace WORKSPACE = new Workspace("new-tools");
   private static final List<Pair> PAIRS = new ArrayList<>();
 
-  /** As the stock one has it. */
+  /** The same id as the Apache Kafka broker. */
   private static final int BROKER = 1;
 
   @BeforeAll
@@ -44,24 +47,24 @@ class NewToolsSideBySideTest {
   }
 
   @Test
-  void newKindsOfGroupsAreLookedAfterAlike() {
+  void shareAndStreamsGroupToolsMatchApacheKafka() {
     compare(session -> NewToolsScript.play(session, WORKSPACE.directory("files")));
   }
 
   @Test
-  void groupsOfTheNewProtocolAreLookedAfterAlike() {
+  void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
     compare(
         session ->
             GroupScript.play(session, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test
-  void metricsOfClientsAreAskedForAlikeByTheToolOf39() {
+  void clientMetricsToolOf39MatchesApacheKafka() {
     ToolSession.compare(StockRelease.KAFKA_3_9_2, PAIRS, NewToolsScript::askForMetrics);
   }
 
   @Test
-  void recordsAreDeletedAlike() {
+  void deleteRecordsToolMatchesApacheKafka() {
     compare(session -> RecordsScript.play(session, WORKSPACE.directory("files"), BROKER));
   }
 

@@ -21,9 +21,9 @@ import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.LongSerializer;
 
 /**
- * Idempotent producers with acks=all that count, one for each partition, whatever happens to the
- * brokers; and what a reader must find afterwards: every number that was acknowledged, at its
- * offset, none twice, and all in their order.
+ * Runs one idempotent acks=all producer per partition that writes increasing numbers regardless of
+ * broker failures. Afterwards it verifies that every acknowledged number is at its offset, in order
+ * and without duplicates.
  */
 final class NumberedRecords implements AutoCloseable {
   private static final Duration READ_LIMIT = Waiting.patience(60);
@@ -36,16 +36,16 @@ final class NumberedRecords implements AutoCloseable {
   private final AtomicBoolean ending = new AtomicBoolean();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
 
-  /** Begins to write. */
+  /** Starts producing. */
   NumberedRecords(String bootstrap, String topic, int partitions) {
     this(bootstrap, topic, partitions, 0);
   }
 
   /**
-   * Begins to write to a topic that may be compacted.
+   * Starts producing to a topic that may be compacted.
    *
-   * @param keys how many there are, which take turns; only the last record of each must be found. 0
-   *     for records without keys, of which all must be found
+   * @param keys the number of keys to cycle through, of which only the last record must survive; 0
+   *     for records without keys, which must all survive
    */
   NumberedRecords(String bootstrap, String topic, int partitions, int keys) {
     this.bootstrap = bootstrap;
@@ -84,7 +84,7 @@ final class NumberedRecords implements AutoCloseable {
               }
             });
         if (number % 20 == 0) {
-          producer.flush(); // a few at a time, so that many moments are tried
+          producer.flush(); // small batches let a fault hit at many points
         }
       }
     } catch (RuntimeException e) {
@@ -92,12 +92,15 @@ final class NumberedRecords implements AutoCloseable {
     }
   }
 
-  /** How many were acknowledged so far. */
+  /** Returns the number of records acknowledged so far. */
   long count() {
     return acknowledged.stream().mapToLong(Map::size).sum();
   }
 
-  /** Waits until this many more were acknowledged, or one is given up, which is told at the end. */
+  /**
+   * Waits until this many more records are acknowledged, or a send fails. The failure is reported
+   * by {@link #endAndCheck}.
+   */
   void awaitMore(long more) {
     long wanted = count() + more;
     Waiting.until(
@@ -107,13 +110,13 @@ final class NumberedRecords implements AutoCloseable {
   }
 
   /**
-   * Stops writing, and fails unless the topic holds what it must.
+   * Stops producing and asserts that the topic contains every acknowledged record.
    *
-   * @return what it holds: the numbers by their offsets, by partition
+   * @return for each partition, the numbers by offset
    */
   List<Map<Long, Long>> endAndCheck() {
     end();
-    assertEquals(null, failure.get(), "a record was given up");
+    assertEquals(null, failure.get(), "a send failed");
     List<Map<Long, Long>> held = new ArrayList<>();
     for (int partition = 0; partition < acknowledged.size(); partition++) {
       held.add(check(partition, new TreeMap<>(acknowledged.get(partition))));
@@ -140,7 +143,7 @@ final class NumberedRecords implements AutoCloseable {
     return found;
   }
 
-  /** The committed numbers of a partition by their offsets, in the order of these. */
+  /** Returns a partition's committed numbers by offset, in offset order. */
   static Map<Long, Long> read(String bootstrap, String topic, int partition) {
     TopicPartition assigned = new TopicPartition(topic, partition);
     Map<Long, Long> found = new TreeMap<>();
@@ -154,7 +157,8 @@ final class NumberedRecords implements AutoCloseable {
       long end = consumer.endOffsets(List.of(assigned)).getOrDefault(assigned, -1L);
       long deadline = System.nanoTime() + READ_LIMIT.toNanos();
       while (consumer.position(assigned) < end) {
-        assertTrue(System.nanoTime() < deadline, () -> assigned + " not read to " + end);
+        assertTrue(
+            System.nanoTime() < deadline, () -> assigned + " was not read up to offset " + end);
         for (ConsumerRecord<Long, Long> record : consumer.poll(Duration.ofMillis(200))) {
           found.put(record.offset(), record.value());
         }

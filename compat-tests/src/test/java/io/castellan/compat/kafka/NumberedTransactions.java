@@ -18,13 +18,13 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.LongSerializer;
 
 /**
- * A producer that counts in transactions, each of which puts its number into every partition, and
- * of which every third is aborted; and what a reader of committed records must find afterwards: the
- * same numbers in all partitions, in their order, every one that was committed, and no other but
- * those whose commit was asked for and never answered.
+ * Runs numbered transactions that each write their number to every partition, aborting every third
+ * one. Afterwards it verifies that a read_committed consumer finds the same numbers in all
+ * partitions and in order: every committed one, and no others except those whose commit got no
+ * response.
  *
- * <p>After any error it does what applications do: a new producer takes the transactional id, and
- * so ends what the old one has left open.
+ * <p>After any error it does what applications do: it creates a new producer with the same
+ * transactional id, which completes any transaction that the old one left open.
  */
 final class NumberedTransactions implements AutoCloseable {
   private final String bootstrap;
@@ -37,10 +37,10 @@ final class NumberedTransactions implements AutoCloseable {
   private volatile boolean closed;
   private volatile String lastError = "none";
 
-  /** Of the next transaction; the writer's. */
+  /** The number of the next transaction. Used only by the writer thread. */
   private long number;
 
-  /** Begins to write. */
+  /** Starts producing. */
   NumberedTransactions(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.topic = topic;
@@ -72,7 +72,10 @@ final class NumberedTransactions implements AutoCloseable {
     }
   }
 
-  /** The last one is a commit that was answered: then nothing is open, and nothing in doubt. */
+  /**
+   * Returns whether to stop. The last transaction must be an acknowledged commit, so that none is
+   * open or in doubt.
+   */
   private boolean isDone() {
     return closed || (ending && committed.contains(number - 1));
   }
@@ -83,7 +86,7 @@ final class NumberedTransactions implements AutoCloseable {
       producer.send(new ProducerRecord<>(topic, partition, null, own));
     }
     if (own % 3 == 2) {
-      producer.flush(); // or there would be nothing to hide
+      producer.flush(); // so that the aborted records reach the log
       producer.abortTransaction();
       return;
     }
@@ -92,7 +95,7 @@ final class NumberedTransactions implements AutoCloseable {
     committed.add(own);
   }
 
-  /** Waits until a transaction that begins from now on has been committed. */
+  /** Waits until a transaction that starts after this call has been committed. */
   void awaitCommit() {
     int wanted = committed.size() + 2;
     try {
@@ -103,15 +106,15 @@ final class NumberedTransactions implements AutoCloseable {
   }
 
   /**
-   * Stops writing, and fails unless the topic holds what it must.
+   * Stops producing and asserts that exactly the committed transactions are visible.
    *
-   * @return what it shows: the numbers by their offsets, by partition
+   * @return for each partition, the numbers by offset
    */
   List<Map<Long, Long>> endAndCheck() {
     ending = true;
-    Waiting.until("a last commit", Duration.ofSeconds(90), () -> !writer.isAlive());
+    Waiting.until("the final commit", Duration.ofSeconds(90), () -> !writer.isAlive());
     List<Map<Long, Long>> held = new ArrayList<>();
-    Waiting.until( // markers are written after the commit has been answered
+    Waiting.until( // markers are written after the commit response
         "the last commit in every partition",
         Duration.ofSeconds(60),
         () -> {
@@ -126,8 +129,9 @@ final class NumberedTransactions implements AutoCloseable {
       assertEquals(
           List.copyOf(shown), List.copyOf(held.get(partition).values()), topic + "-" + partition);
     }
-    committed.forEach(own -> assertTrue(shown.contains(own), "committed and lost: " + own));
-    shown.forEach(own -> assertTrue(askedToCommit.contains(own), "shown, not committed: " + own));
+    committed.forEach(own -> assertTrue(shown.contains(own), "committed but lost: " + own));
+    shown.forEach(
+        own -> assertTrue(askedToCommit.contains(own), "visible but never committed: " + own));
     return held;
   }
 

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What idempotent producers are told that come back after they were forgotten, repeat themselves or
- * leave something out: the same as by Kafka 3.4.1, which the full matrix asks as well. {@code
- * UNKNOWN_PRODUCER_ID}, which brokers before 2.5 gave to those that they had forgotten, is not
- * among it: they are believed instead (KIP-360).
+ * Tests the responses to idempotent producers that are unknown to the broker, send duplicates or
+ * skip sequence numbers. They must match Apache Kafka 3.4.1, which the full matrix also runs. An
+ * unknown producer is accepted (KIP-360) instead of getting {@code UNKNOWN_PRODUCER_ID} as before
+ * 2.5.
  */
 @ExtendWith(LeakCheck.class)
 class OddProducersTest {
@@ -38,33 +38,33 @@ class OddProducersTest {
           (short) 47, "INVALID_PRODUCER_EPOCH",
           (short) 59, "UNKNOWN_PRODUCER_ID");
 
-  /** A batch: who sends it, in which epoch, from which sequence number on, in which version. */
+  /** A batch to send: its producer id, epoch and base sequence, and the Produce version. */
   private record Sent(long producerId, int epoch, int sequence, int version) {}
 
   private static final List<Sent> SENT =
       List.of(
-          new Sent(7, 0, 40, 3), // forgotten, or never known
+          new Sent(7, 0, 40, 3), // unknown producer
           new Sent(7, 0, 42, 3),
-          new Sent(7, 0, 42, 3), // again
-          new Sent(7, 0, 46, 3), // a gap
+          new Sent(7, 0, 42, 3), // duplicate
+          new Sent(7, 0, 46, 3), // sequence gap
           new Sent(7, 0, 46, 8),
           new Sent(7, 0, 44, 8),
           new Sent(7, 0, 46, 8),
           new Sent(7, 0, 48, 8),
           new Sent(7, 0, 50, 8),
           new Sent(7, 0, 52, 8),
-          new Sent(7, 0, 40, 3), // again, but further back than five batches
-          new Sent(7, 0, 46, 3), // again, the last of the five
-          new Sent(7, 1, 5, 7), // a new epoch does not begin in the middle
+          new Sent(7, 0, 40, 3), // duplicate older than the last five batches
+          new Sent(7, 0, 46, 3), // duplicate within the last five batches
+          new Sent(7, 1, 5, 7), // a new epoch must start at sequence 0
           new Sent(7, 1, 0, 7),
-          new Sent(7, 0, 54, 7), // the old epoch is over
+          new Sent(7, 0, 54, 7), // fenced epoch
           new Sent(7, 0, 54, 8),
           new Sent(8, 3, 0, 5),
           new Sent(8, 3, Integer.MAX_VALUE, 5),
-          new Sent(9, 0, Integer.MAX_VALUE - 1, 5), // wraps
+          new Sent(9, 0, Integer.MAX_VALUE - 1, 5), // the sequence wraps around
           new Sent(9, 0, 0, 5));
 
-  /** What 3.4.1 says: the error, the base offset. */
+  /** The error code and base offset that Apache Kafka 3.4.1 returns for each batch. */
   private static final List<String> TOLD =
       List.of(
           "NONE 0",
@@ -89,12 +89,12 @@ class OddProducersTest {
           "NONE 20");
 
   @Test
-  void areToldWhatStockTellsThem() throws Exception {
+  void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
     try (Workspace workspace = new Workspace("odd-producers");
         ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_4_1)) {
       if (Matrix.isFull()) {
         try (Pair stock = Pair.stock(workspace.directory("stock"), List.of())) {
-          assertEquals(TOLD, told(stock, tools), "by stock");
+          assertEquals(TOLD, told(stock, tools), "on Apache Kafka");
         }
       }
       try (Pair ours = Pair.castellan(workspace.directory("ours"), List.of())) {
@@ -124,7 +124,7 @@ class OddProducersTest {
     return told;
   }
 
-  /** Sends a batch and returns the error and the base offset that it is told. */
+  /** Sends a batch and returns the response's error code and base offset. */
   private static String produce(Socket socket, Sent sent) throws IOException {
     ByteBuffer answer =
         new HandmadeBatch(

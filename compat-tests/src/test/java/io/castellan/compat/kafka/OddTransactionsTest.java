@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What producers are told that ask for transactions in the wrong order, in another one's name or
- * twice: the same as by Kafka 3.9.2, which the full matrix asks as well.
+ * Tests the responses to transactional requests that are out of order, repeated, or sent with the
+ * wrong producer id or epoch. They must match Apache Kafka 3.9.2, which the full matrix also runs.
  */
 @ExtendWith(LeakCheck.class)
 class OddTransactionsTest {
@@ -37,12 +37,12 @@ class OddTransactionsTest {
   private static final short COMMIT_OFFSETS = 28;
 
   /**
-   * Whoever is told so comes again: a coordinator that loads or is not there, a transaction that
-   * ends.
+   * Retriable error codes: the coordinator is loading, unavailable or elsewhere, or a transaction
+   * is still completing.
    */
   private static final Set<Integer> AGAIN = Set.of(14, 15, 16, 51);
 
-  /** What 3.9.2 says. */
+  /** The responses of Apache Kafka 3.9.2. */
   private static final List<String> TOLD =
       List.of(
           "an empty id: 42",
@@ -62,7 +62,7 @@ class OddTransactionsTest {
           "a group: 0",
           "offsets: 0",
           "offsets for an unknown topic: 3",
-          "offsets of a member that is none: 25",
+          "offsets of an unknown member: 25",
           "an old epoch ends, v1: 47",
           "an old epoch ends, v2: 90",
           "commit: 0",
@@ -71,18 +71,18 @@ class OddTransactionsTest {
           "add and abort: 0 0",
           "abort again: 0",
           "commit what was aborted: 48",
-          "open when another one comes: 0",
-          "another one: 0, epoch 3",
-          "the old one ends: 90");
+          "open a transaction before being fenced: 0",
+          "init by a new producer: 0, epoch 3",
+          "the fenced producer commits: 90");
 
   @Test
-  void areToldWhatStockTellsThem() throws Exception {
+  void transactionErrorsMatchApacheKafka() throws Exception {
     try (Workspace workspace = new Workspace("odd-transactions");
         ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_4_1)) {
       if (Matrix.isFull()) {
         try (Pair stock =
             Pair.stock(StockRelease.KAFKA_3_9_2, workspace.directory("stock"), List.of())) {
-          assertEquals(String.join("\n", TOLD), told(stock, tools), "by stock");
+          assertEquals(String.join("\n", TOLD), told(stock, tools), "on Apache Kafka");
         }
       }
       try (Pair ours = Pair.castellan(workspace.directory("ours"), List.of())) {
@@ -106,7 +106,10 @@ class OddTransactionsTest {
     }
   }
 
-  /** Speaks versions before the flexible ones, whose answers end in what is looked at here. */
+  /**
+   * Sends hand-encoded requests, mostly in pre-flexible versions whose responses end with the
+   * fields under test.
+   */
   private record Session(Socket socket) {
     List<String> play() throws IOException {
       findCoordinators();
@@ -131,7 +134,7 @@ class OddTransactionsTest {
       told.add("a group: " + addGroup(producer));
       told.add("offsets: " + offsets(producer, "t", -1, ""));
       told.add("offsets for an unknown topic: " + offsets(producer, "unknown", -1, ""));
-      told.add("offsets of a member that is none: " + offsets(producer, "t", 5, "member"));
+      told.add("offsets of an unknown member: " + offsets(producer, "t", 5, "member"));
       told.add("an old epoch ends, v1: " + end(1, producer, 0, true));
       told.add("an old epoch ends, v2: " + end(2, producer, 0, true));
       told.add("commit: " + end(2, producer, 1, true));
@@ -141,15 +144,18 @@ class OddTransactionsTest {
           "add and abort: " + add(2, "x", producer, 1, "t") + " " + end(2, producer, 1, false));
       told.add("abort again: " + end(2, producer, 1, false));
       told.add("commit what was aborted: " + end(2, producer, 1, true));
-      told.add("open when another one comes: " + add(2, "x", producer, 1, "t"));
+      told.add("open a transaction before being fenced: " + add(2, "x", producer, 1, "t"));
       ByteBuffer other = init("x", 60_000);
       told.add(
-          "another one: " + other.getShort() + ", epoch " + other.getShort(other.position() + 8));
-      told.add("the old one ends: " + end(2, producer, 1, true));
+          "init by a new producer: "
+              + other.getShort()
+              + ", epoch "
+              + other.getShort(other.position() + 8));
+      told.add("the fenced producer commits: " + end(2, producer, 1, true));
       return told;
     }
 
-    /** Until both topics are there and loaded. */
+    /** Waits until the offsets topic and the transaction state topic exist and have leaders. */
     private void findCoordinators() throws IOException {
       for (byte type = 0; type < 2; type++) {
         byte kind = type;
@@ -171,7 +177,10 @@ class OddTransactionsTest {
       return kind == 0 ? "g" : "x";
     }
 
-    /** Positioned at the error, then producer id and epoch. */
+    /**
+     * Sends InitProducerId and returns the response positioned at the error code, which the
+     * producer id and epoch follow.
+     */
     private ByteBuffer init(String id, int timeoutMs) throws IOException {
       return settled(
           INIT,
@@ -205,7 +214,7 @@ class OddTransactionsTest {
           .getShort();
     }
 
-    /** The errors of the topics, in the order in which they were asked for. */
+    /** Sends AddPartitionsToTxn and returns the topics' error codes in request order. */
     private String add(int version, String id, long producer, int epoch, String... topics)
         throws IOException {
       while (true) {
@@ -230,7 +239,7 @@ class OddTransactionsTest {
 
     private String offsets(long producer, String topic, int generation, String member)
         throws IOException {
-      // Version 3 is the first that names the member, and flexible: lengths are one byte more.
+      // Version 3 is the first with a member id. It is flexible, so lengths are encoded plus one.
       short error;
       do {
         ByteBuffer answer =
@@ -248,7 +257,8 @@ class OddTransactionsTest {
                   out.put((byte) 2).putInt(0).putLong(5).putInt(-1).put((byte) 0);
                   out.put((byte) 0).put((byte) 0).put((byte) 0);
                 });
-        // Tags, throttle time, one topic and its name, one partition and its number.
+        // Skip the tagged fields, throttle time, topic count, topic name, partition count and
+        // partition index.
         error = answer.getShort(1 + 4 + 1 + 1 + topic.length() + 1 + 4);
       } while (AGAIN.contains((int) error));
       return String.valueOf(error);
@@ -271,7 +281,10 @@ class OddTransactionsTest {
       return String.join(" ", found);
     }
 
-    /** Behind the throttle time; a transaction that is ending is waited for, as clients do. */
+    /**
+     * Returns the response positioned after the throttle time, retrying on retriable errors as
+     * clients do.
+     */
     private ByteBuffer settled(short api, int version, Consumer<ByteBuffer> body)
         throws IOException {
       while (true) {
@@ -282,7 +295,7 @@ class OddTransactionsTest {
       }
     }
 
-    /** The answer behind its correlation id. */
+    /** Sends a request and returns the response after its correlation id. */
     private ByteBuffer ask(short api, int version, Consumer<ByteBuffer> body) throws IOException {
       ByteBuffer frame = ByteBuffer.allocate(500);
       frame.putInt(0).putShort(api).putShort((short) version).putInt(1).putShort((short) -1);

@@ -21,13 +21,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker joins that cannot read what is written of groups whose coordinator assigns. */
+/**
+ * Tests a cluster with a broker that is too old to read the coordinator records of KIP-848 groups.
+ */
 @ExtendWith(LeakCheck.class)
 class OldBrokerTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @Test
-  void newGroupsBeginOnlyWhenItIsReplaced(@TempDir Path directory) throws IOException {
+  void kip848GroupsAreRejectedUntilOldBrokerIsUpgraded(@TempDir Path directory) throws IOException {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -39,7 +41,8 @@ class OldBrokerTest {
                 StockRelease.KAFKA_2_7_2)) {
       ServerProcess ours = cluster.startOurs(0);
       ServerProcess old = cluster.startStock(1, StockRelease.KAFKA_2_7_2);
-      Waiting.until("both to have replicas", LIMIT, () -> spreadGroups(cluster));
+      Waiting.until(
+          "the offsets topic to be created on both brokers", LIMIT, () -> spreadGroups(cluster));
       awaitJoined(cluster, ErrorCode.UNSUPPORTED_VERSION);
 
       old.stop();
@@ -59,11 +62,14 @@ class OldBrokerTest {
     return true;
   }
 
-  /** Joins until it is told this; that a group begins ends the waiting in any case. */
+  /**
+   * Retries the join until it returns the expected error or succeeds, and asserts that the result
+   * is the expected one.
+   */
   private static void awaitJoined(MixedCluster cluster, ErrorCode expected) {
     AtomicReference<ErrorCode> told = new AtomicReference<>();
     Waiting.until(
-        "a member to be told " + expected,
+        "a join to return " + expected,
         LIMIT,
         () -> {
           ErrorCode now = join(cluster.port(0));
@@ -73,7 +79,7 @@ class OldBrokerTest {
     assertEquals(expected, told.get());
   }
 
-  /** What the first member of a group is told. */
+  /** Joins a new KIP-848 group and returns the error code. */
   private static ErrorCode join(int port) throws IOException {
     try (MessageSession session = new MessageSession(port)) {
       ConsumerGroupHeartbeat.Response answer =

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * What an operator sees of groups with a tool of 0.9 to 1.1: of those that brokers coordinate, with
- * members and without, and of those that old consumers keep in ZooKeeper. {@link GroupScript} is
- * for later ones.
+ * Runs the consumer groups tool of releases 0.9 to 1.1 on active and empty broker-coordinated
+ * groups, and on the ZooKeeper-based groups of old consumers. {@link GroupScript} covers later
+ * releases.
  */
 final class OldGroupScript {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -37,9 +37,9 @@ final class OldGroupScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param directory for files, new and empty
+   * @param directory an empty directory for temporary files
    */
   static void play(ToolSession session, Path directory) {
     OldGroupScript script = new OldGroupScript(session, directory);
@@ -61,7 +61,7 @@ final class OldGroupScript {
   private void lookAtMembers() {
     try (Troupe troupe = new Troupe(session.bootstrap(), topic, group, directory)) {
       GroupJournals journals = new GroupJournals(directory);
-      for (String each : MEMBERS) { // in a process each, as they wait for one another
+      for (String each : MEMBERS) { // one process each, because they block on each other
         troupe.join(session.release(), each, 1, "client.id=reader");
       }
       Waiting.until(
@@ -120,7 +120,7 @@ final class OldGroupScript {
     session.runOnZooKeeper(CONSUMER_GROUPS, "--list");
   }
 
-  /** The order of rows is that of a hash table. */
+  /** Runs the tool and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
     boolean asksForTheNewConsumer =
         !session.release().isAtLeast(0, 10) || session.release() == StockRelease.KAFKA_0_10_0_1;

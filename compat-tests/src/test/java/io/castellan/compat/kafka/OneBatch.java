@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records for one partition, to be sent by hand.
+ * Builds a Produce request for one partition.
  *
- * @param transaction the transactional id; null outside of transactions
- * @param acks {@code -1}, {@code 0} or {@code 1}, if it is to be taken
- * @param topic its name, up to version 12
- * @param topicId its id, from version 13 on; else zero
+ * @param transaction the transactional id, or null outside a transaction
+ * @param acks the acks value; only {@code -1}, {@code 0} and {@code 1} are valid
+ * @param topic the topic name, used up to version 12
+ * @param topicId the topic id from version 13 on, and zero before
  */
 record OneBatch(
     @Nullable String transaction,
@@ -24,7 +24,7 @@ record OneBatch(
     ByteBuf records) {
   private static final int TIMEOUT_MS = 30_000;
 
-  /** Outside of transactions, by the topic's name. */
+  /** Creates a non-transactional request that identifies the topic by name. */
   static OneBatch of(int acks, String topic, int partition, ByteBuf records) {
     return new OneBatch(null, acks, topic, Uuid.ZERO, partition, records);
   }
@@ -43,7 +43,7 @@ record OneBatch(
                         partition, RecordsPayload.of(records))))));
   }
 
-  /** What the broker says of it. */
+  /** Returns the partition's error code from the response. */
   static short error(Produce.Response answer) {
     return answer.responses().get(0).partitionResponses().get(0).errorCode();
   }

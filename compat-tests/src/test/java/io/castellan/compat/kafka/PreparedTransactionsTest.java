@@ -21,12 +21,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Transactions whose end is decided, and which the leaders of their partitions have not heard of,
- * are ended so by whoever takes over the coordinator's directory: stock what ours has decided, and
- * ours what stock has. Takes minutes, so a build runs {@link TransactionHandoverTest} only.
+ * Tests transactions in a PrepareCommit or PrepareAbort state whose markers have not been written.
+ * The broker that takes over the coordinator's directory must complete them as decided, from
+ * Castellan to Apache Kafka and the other way round. It takes minutes, so the default build runs
+ * only {@link TransactionHandoverTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class PreparedTransactionsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -46,7 +47,8 @@ class PreparedTransactionsTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void areEndedAsWasDecided(StockRelease release, @TempDir Path directory) {
+  void otherImplementationCompletesPreparedTransactions(
+      StockRelease release, @TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -71,7 +73,7 @@ class PreparedTransactionsTest {
                 ? List.of(cluster.startStock(0, release), cluster.startStock(1, release))
                 : List.of(cluster.startOurs(0), cluster.startOurs(1));
         Waiting.until(
-            "the end of what " + turn + " have prepared",
+            "completion of the transactions prepared in round '" + turn + "'",
             LIMIT,
             () -> clerk.values(all, "t").equals(Map.of(0, committed)));
       }

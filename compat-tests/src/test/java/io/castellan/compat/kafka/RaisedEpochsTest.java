@@ -26,15 +26,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What producers of the second version of transactions (KIP-890) are told, whatever they ask: the
- * same as by Kafka 4.4.0, which the full matrix asks as well.
+ * Tests the responses to valid and invalid requests in transaction protocol version 2 (KIP-890).
+ * They must match Apache Kafka 4.4.0, which the full matrix also runs.
  */
 @ExtendWith(LeakCheck.class)
 class RaisedEpochsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String ID = "x";
 
-  /** Whoever is told so comes again. */
+  /** The errors after which a request is retried. */
   private static final Set<ErrorCode> AGAIN =
       Set.of(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -42,7 +42,7 @@ class RaisedEpochsTest {
           ErrorCode.NOT_COORDINATOR,
           ErrorCode.CONCURRENT_TRANSACTIONS);
 
-  /** What 4.4.0 says. */
+  /** The responses of Apache Kafka 4.4.0. */
   private static final List<String> TOLD =
       List.of(
           "a new id: NONE",
@@ -51,9 +51,9 @@ class RaisedEpochsTest {
           "abort again: NONE 1",
           "commit instead: INVALID_TXN_STATE -1",
           "an old epoch adds: PRODUCER_FENCED",
-          "is it in?: TRANSACTION_ABORTABLE",
+          "verify before adding: TRANSACTION_ABORTABLE",
           "a partition: NONE",
-          "is it in now?: NONE",
+          "verify after adding: NONE",
           "an old epoch commits: PRODUCER_FENCED -1",
           "a later epoch commits: PRODUCER_FENCED -1",
           "commit: NONE 2",
@@ -61,21 +61,21 @@ class RaisedEpochsTest {
           "abort what was committed: INVALID_TXN_STATE -1",
           "commit without another transaction: INVALID_TXN_STATE -1",
           "the next transaction: NONE",
-          "another one: NONE",
-          "the old one aborts: PRODUCER_FENCED -1",
-          "the old one commits: PRODUCER_FENCED -1",
+          "init by a new producer: NONE",
+          "the fenced producer aborts: PRODUCER_FENCED -1",
+          "the fenced producer commits: PRODUCER_FENCED -1",
           "all: NONE [x]",
           "one: NONE [x]",
           "none: NONE []",
-          "no expression: INVALID_REGULAR_EXPRESSION []");
+          "an invalid regex: INVALID_REGULAR_EXPRESSION []");
 
   @Test
-  void areToldWhat440Tells() throws Exception {
+  void responsesMatchKafka440() throws Exception {
     try (Workspace workspace = new Workspace("raised-epochs")) {
       if (Matrix.isFull()) {
         try (Pair stock =
             Pair.kraft(StockRelease.KAFKA_4_4_0, workspace.directory("stock"), Jvm.LIGHT)) {
-          assertEquals(String.join("\n", TOLD), told(stock), "by stock");
+          assertEquals(String.join("\n", TOLD), told(stock), "on Apache Kafka");
         }
       }
       try (Pair ours = Pair.castellan(workspace.directory("ours"), List.of())) {
@@ -118,9 +118,9 @@ class RaisedEpochsTest {
       end("abort again", 0, false);
       end("commit instead", 0, true);
       add("an old epoch adds", 0, false);
-      add("is it in?", 1, true);
+      add("verify before adding", 1, true);
       add("a partition", 1, false);
-      add("is it in now?", 1, true);
+      add("verify after adding", 1, true);
       end("an old epoch commits", 0, true);
       end("a later epoch commits", 2, true);
       end("commit", 1, true);
@@ -128,13 +128,13 @@ class RaisedEpochsTest {
       end("abort what was committed", 1, false);
       end("commit without another transaction", 2, true);
       add("the next transaction", 2, false);
-      init("another one");
-      end("the old one aborts", 2, false);
-      end("the old one commits", 2, true);
+      init("init by a new producer");
+      end("the fenced producer aborts", 2, false);
+      end("the fenced producer commits", 2, true);
       list("all", "");
       list("one", "[a-x]");
       list("none", "y|xx");
-      list("no expression", "([");
+      list("an invalid regex", "([");
       return told;
     }
 
@@ -143,7 +143,10 @@ class RaisedEpochsTest {
       return Objects.requireNonNull(session.ask(api, version, request, answer), api::displayName);
     }
 
-    /** The epoch of a successor is not compared: ours leaves out one more. */
+    /**
+     * Sends InitProducerId. The new epoch is not compared, because Castellan bumps it once more
+     * than Apache Kafka.
+     */
     private void init(String what) throws IOException {
       InitProducerId.Response answer;
       do {

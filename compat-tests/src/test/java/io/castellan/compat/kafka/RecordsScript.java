@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What an operator does to a broker's disk with the tools of a release: sees what takes the space,
- * and deletes records; then has the broker say more or less in its log.
+ * Runs one release's tools to describe log directories, delete records and change the broker's log
+ * levels.
  */
 final class RecordsScript {
   private final ToolSession session;
@@ -30,10 +30,9 @@ final class RecordsScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param directory for files, new and empty
-   * @param broker its id
+   * @param directory an empty directory for temporary files
    */
   static void play(ToolSession session, Path directory, int broker) {
     RecordsScript script = new RecordsScript(session, directory, broker);
@@ -44,12 +43,13 @@ final class RecordsScript {
 
   private void measureDirectories() {
     session.run(TOPICS, "--create --topic " + topic + " --partitions 1");
-    for (int i = 0; i < 3; i++) { // a batch each
+    for (int i = 0; i < 3; i++) { // one batch per record
       session.produce(List.of("value " + i), brokerOption, "--topic " + topic);
     }
     session.run(LOG_DIRS, "--describe --topic-list " + topic);
     session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + broker);
-    if (session.release().isAtLeast(3, 0)) { // an older tool looks for it for a minute
+    if (session.release().isAtLeast(3, 0)) {
+      // older tools retry a missing broker for a minute
       session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + broker);
     }
     session.run(LOG_DIRS, "--describe --topic-list no-such-topic");

@@ -28,17 +28,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Programs that use Kafka as schema registries do: a compacted partition is their only store, and a
- * group with a protocol of its own says who writes. Writer and broker are killed, a writer is
- * relieved while it lives, and nothing is lost that was entered. In the full matrix only.
+ * Tests applications that use Kafka as a schema registry does: a compacted partition is the only
+ * store, and a group with a custom protocol elects the writer. The writer and the broker are killed
+ * and a live writer is replaced, and no written entry may be lost. Runs only in the full matrix.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class RegisterTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int ENTRIES = 40;
 
-  /** Small segments that are compacted at once. */
+  /** Broker config for small segments that are compacted immediately. */
   private static final List<String> LINES =
       List.of(
           "log.segment.bytes=2000",
@@ -57,7 +57,7 @@ class RegisterTest {
   }
 
   @Test
-  void keepsWhatEachWriterHasEntered() throws Exception {
+  void noEntryIsLostAcrossWriterAndBrokerFailures() throws Exception {
     ServerProcess server = startServer();
     try (Clerk clerk = new Clerk(StockRelease.KAFKA_4_4_0)) {
       clerk.createTopic(bootstrap, "register", 1, "--config cleanup.policy=compact");
@@ -69,7 +69,7 @@ class RegisterTest {
       server.kill();
       server = startServer();
       awaitEntries(1);
-      startKeeper("a", 2); // which is preferred
+      startKeeper("a", 2); // the preferred writer
       awaitEntries(2);
       String groups = clerk.run(StockTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
       assertTrue(groups.contains(" keepers Classic sr "), groups);
@@ -79,7 +79,7 @@ class RegisterTest {
         entries(keeper).forEach(entry -> take(entered, entry.substring("entered ".length())));
       }
       int all = entered.values().stream().max(Integer::compare).orElse(0);
-      Waiting.until("most of it to be compacted", LIMIT, () -> stored(clerk).size() < all / 2);
+      Waiting.until("most entries to be compacted", LIMIT, () -> stored(clerk).size() < all / 2);
       Map<String, Integer> kept = new HashMap<>();
       stored(clerk).forEach(entry -> take(kept, entry));
       entered.forEach(
@@ -93,7 +93,7 @@ class RegisterTest {
     }
   }
 
-  /** The latest number of a subject is the largest. */
+  /** Merges an entry into the map. A subject's latest number is its largest. */
   private static void take(Map<String, Integer> register, String entry) {
     String[] words = entry.split(" ", 2);
     register.merge(words[0], Integer.parseInt(words[1]), Math::max);
@@ -133,7 +133,7 @@ class RegisterTest {
   private void awaitEntries(int keeper) {
     int before = entries(keeper).size();
     Waiting.until(
-        "keeper " + keeper + " to enter more",
+        "writer " + keeper + " to write more entries",
         LIMIT,
         () -> !keepers.get(keeper).isAlive() || entries(keeper).size() >= before + ENTRIES);
     assertTrue(keepers.get(keeper).isAlive(), keepers.get(keeper)::output);

@@ -18,13 +18,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A broker of ours in a cluster that a stock one controls. */
+/**
+ * Tests a Castellan broker as follower and leader in a cluster whose controller is an Apache Kafka
+ * broker.
+ */
 @ExtendWith(LeakCheck.class)
 class ReplicaAmongStockTest {
   /**
-   * The other brokers.
+   * The Apache Kafka brokers of the cluster.
    *
-   * @param protocol their {@code inter.broker.protocol.version}, and ours
+   * @param protocol the {@code inter.broker.protocol.version} of all brokers
    */
   private record Others(StockRelease release, String protocol) {}
 
@@ -37,7 +40,10 @@ class ReplicaAmongStockTest {
           "controlled.shutdown.enable=false",
           "auto.leader.rebalance.enable=false");
 
-  /** Before 2.7 followers ask for the ends of epochs, and leaders write the ISR themselves. */
+  /**
+   * Before protocol 2.7, followers truncate with OffsetForLeaderEpoch and leaders write the ISR to
+   * ZooKeeper themselves.
+   */
   static List<Others> others() {
     List<Others> all =
         List.of(
@@ -51,8 +57,8 @@ class ReplicaAmongStockTest {
   }
 
   @ParameterizedTest
-  @MethodSource("others")
-  void followsAndLeadsWithoutLosingWhatWasAcknowledged(Others others, @TempDir Path directory) {
+  @MethodSource("apacheBrokers")
+  void followsAndLeadsWithoutLosingAcknowledgedRecords(Others others, @TempDir Path directory) {
     StockRelease stock = others.release;
     List<String> lines = new ArrayList<>(LINES);
     lines.add("inter.broker.protocol.version=" + others.protocol);
@@ -98,7 +104,7 @@ class ReplicaAmongStockTest {
         "--topic t --request-required-acks all --max-partition-memory-bytes 500");
   }
 
-  /** How many different records there are. */
+  /** Consumes the topic and returns the number of distinct records. */
   private static long consume(MixedCluster cluster, int broker, int count) {
     return cluster
         .run(

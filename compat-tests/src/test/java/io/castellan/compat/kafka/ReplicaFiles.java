@@ -11,18 +11,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The logs of a partition's replicas, as they lie in the directories of their brokers. */
+/** Compares the log files of a partition's replicas in their brokers' directories. */
 final class ReplicaFiles {
   private ReplicaFiles() {}
 
-  /** Fails unless all replicas of a topic's partitions are the same to the byte, and not empty. */
+  /** Asserts that the replicas of every partition of a topic are byte-identical and not empty. */
   static void assertAlike(List<Path> brokers, String topic, int partitions) {
     for (int partition = 0; partition < partitions; partition++) {
       assertAlike(brokers, topic + "-" + partition);
     }
   }
 
-  /** Fails unless all replicas of a partition are the same to the byte, and not empty. */
+  /** Asserts that the replicas of a partition are byte-identical and not empty. */
   static void assertAlike(List<Path> brokers, String partition) {
     byte[] first = bytes(brokers.get(0), partition);
     assertTrue(first.length > 0, partition + " is empty");
@@ -31,7 +31,9 @@ final class ReplicaFiles {
     }
   }
 
-  /** Whether a broker has anything of a partition that is not about to be deleted. */
+  /**
+   * Returns whether the broker has a directory for the partition that is not marked for deletion.
+   */
   static boolean isThere(Path broker, String partition) {
     try (Stream<Path> files = Files.walk(broker)) {
       return files.anyMatch(file -> file.endsWith(partition));
@@ -40,7 +42,7 @@ final class ReplicaFiles {
     }
   }
 
-  /** The segments, one after the other. */
+  /** Returns the partition's segments concatenated in offset order. */
   private static byte[] bytes(Path broker, String partition) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     try (Stream<Path> files = Files.walk(broker)) {

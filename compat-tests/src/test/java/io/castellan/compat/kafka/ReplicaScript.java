@@ -12,11 +12,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What an operator does to the replicas of three brokers with the tools of a release: has moves
- * proposed, begins them, slows them down, looks at them, gives them up, and has leaders elected.
+ * Runs one release's reassignment and leader election tools on three brokers: it generates, starts,
+ * throttles, lists and cancels reassignments, and elects leaders.
  */
 final class ReplicaScript {
-  /** A replica moves for half an hour at this rate, in bytes per second. */
+  /** At this rate, moving a replica takes more than half an hour. */
   private static final int SLOW = 1000;
 
   private final ToolSession session;
@@ -30,9 +30,9 @@ final class ReplicaScript {
   }
 
   /**
-   * Does all of it.
+   * Runs the whole script.
    *
-   * @param directory for files, new and empty
+   * @param directory an empty directory for temporary files
    */
   static void play(ToolSession session, Path directory) {
     ReplicaScript script = new ReplicaScript(session, directory);
@@ -59,8 +59,8 @@ final class ReplicaScript {
   }
 
   /**
-   * The tool slows a move down and then begins it; a broker that hears of the first late has copied
-   * all by then.
+   * Sets the throttles in advance. The tool sets a throttle just before it starts a reassignment,
+   * so a broker that sees the throttle late may already have copied everything.
    */
   private void slowDown() {
     String rates =
@@ -87,7 +87,7 @@ final class ReplicaScript {
     String generate =
         "--generate --topics-to-move-json-file "
             + file("topics", "{\"version\":1,\"topics\":[{\"topic\":\"" + topic + "\"}]}");
-    // Which brokers are proposed is a matter of chance.
+    // The proposed brokers are random, so they are not compared.
     session.run(
         REASSIGN_PARTITIONS, generate + " --broker-list 0,1,2", "(?m)^[A-Z].*|^\\{.*\"replicas\":");
     reassign(generate + " --broker-list 2");
@@ -144,7 +144,7 @@ final class ReplicaScript {
     reassign("--cancel" + plan("wrong", topic, 0, "[0,1]"));
   }
 
-  /** The tool writes znodes behind the brokers' backs, and the controller is to follow. */
+  /** The tool writes the znodes directly, and the controller must react to them. */
   private void moveOnZooKeeper() {
     String plan = plan("zookeeper", topic, 0, "[0,1]");
     session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute --throttle 100000000" + plan);
@@ -163,7 +163,7 @@ final class ReplicaScript {
     session.run(LEADER_ELECTION, "--election-type unclean" + one);
     session.run(LEADER_ELECTION, "--election-type preferred --partition 5 --topic " + topic);
     session.run(LEADER_ELECTION, "--election-type preferred --partition 0 --topic no-such-topic");
-    // The other replica comes first: it is to lead, but does not yet.
+    // Reorder the replicas so that the preferred leader is not the current leader.
     String plan = plan("turned", topic, 0, "[1,2]");
     reassign("--execute" + plan);
     session.await(REASSIGN_PARTITIONS, "--verify" + plan, "is complete");

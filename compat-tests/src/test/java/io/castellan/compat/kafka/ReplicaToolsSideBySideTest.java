@@ -15,13 +15,14 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Replicas are moved and leaders elected by tools, on three brokers of 3.9.2 and then on three of
- * ours, since six would not leave each other the machine.
+ * Compares the reassignment and leader election tools on three Apache Kafka 3.9.2 brokers and on
+ * three Castellan brokers. The clusters run one after the other, because six brokers would overload
+ * the machine.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class ReplicaToolsSideBySideTest {
-  /** The last that also knows ZooKeeper, and the newest. */
+  /** The last release whose tools also work through ZooKeeper, and the newest release. */
   private static final List<StockRelease> RELEASES =
       List.of(StockRelease.KAFKA_2_7_2, StockRelease.KAFKA_4_4_0);
 
@@ -30,11 +31,11 @@ class ReplicaToolsSideBySideTest {
           "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
           "controlled.shutdown.retry.backoff.ms=500",
-          // A throttled replica gets one fetch at once, and the next when the rate allows it.
+          // A throttled replica gets its first fetch immediately, so keep fetches small.
           "replica.fetch.max.bytes=1000");
 
   @Test
-  void replicasMoveAndLeadAsOnStockBrokers() {
+  void reassignmentsAndElectionsMatchApacheKafka() {
     Transcripts.assertEqual("$ ", play(true), play(false));
   }
 
@@ -76,7 +77,7 @@ class ReplicaToolsSideBySideTest {
     return stock ? cluster.startStock(id, StockRelease.KAFKA_3_9_2) : cluster.startOurs(id);
   }
 
-  /** The last replica in sync is lost, and the operator has the other one lead. */
+  /** Kills the last in-sync replica and runs an unclean election for the other one. */
   private static void loseAndElect(ToolSession session, MixedCluster cluster, boolean stock) {
     String topic = " --topic lost";
     String unclean = "--election-type unclean --partition 0" + topic;

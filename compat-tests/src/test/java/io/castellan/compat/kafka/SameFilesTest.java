@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.xerial.snappy.Snappy;
 
 /**
- * What a producer of any release has sent makes the same files on a stock broker and on ours:
- * records of old formats as they are converted, others as they are, or compressed anew.
+ * Tests that the records of any release's producer result in the same log files on Apache Kafka and
+ * on Castellan, whether they are up-converted, stored as sent or recompressed.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
@@ -47,7 +47,8 @@ class SameFilesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_0_8_2_2", "KAFKA_0_10_2_2", "KAFKA_0_11_0_3", "KAFKA_3_9_2"})
-  void equalByteForByte(StockRelease writer, @TempDir Path root) throws Exception {
+  void logFilesAreByteIdenticalToApacheKafka(StockRelease writer, @TempDir Path root)
+      throws Exception {
     SortedMap<String, byte[]> expected = write(writer, SameFilesTest::stock, root.resolve("stock"));
     SortedMap<String, byte[]> found = write(writer, Pair::castellan, root.resolve("castellan"));
     assertEquals(expected.keySet(), found.keySet());
@@ -62,7 +63,10 @@ class SameFilesTest {
     assertEquals(List.of(), different);
   }
 
-  /** With the codecs' libraries that ours has: what they make of the same bytes changes. */
+  /**
+   * Starts Apache Kafka with Castellan's codec libraries, because compressed output differs between
+   * library versions.
+   */
   private static Pair stock(Path directory, List<String> brokerLines) {
     String codecs =
         Stream.of(Snappy.class, Zstd.class, LZ4Factory.class)

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker of ours and a stock one replicate by TLS and SASL, and reach their ZooKeeper, which is
- * ours, by TLS.
+ * Tests a Castellan broker and an Apache Kafka broker that replicate over SASL_SSL and connect to
+ * Castellan's ZooKeeper over TLS.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIf("io.castellan.compat.harness.Matrix#isFull")
@@ -60,7 +60,8 @@ class SecuredClusterTest {
         "listener.name.sasl_ssl.plain.sasl.jaas.config="
             + "org.apache.kafka.common.security.plain.PlainLoginModule required"
             + " username=\"broker\" password=\"secret\" user_broker=\"secret\";");
-    // KIP-368: meanwhile many sessions end, which must not cost brokers a request.
+    // KIP-368: many SASL sessions expire during the test, and no inter-broker request may fail
+    // because of that.
     lines.add("listener.name.sasl_ssl.plain.connections.max.reauth.ms=3000");
     lines.add("authorizer.class.name=kafka.security.authorizer.AclAuthorizer");
     lines.add("super.users=User:broker;User:ANONYMOUS");
@@ -72,7 +73,7 @@ class SecuredClusterTest {
   }
 
   @Test
-  void oursAndStockReplicateBehindTlsAndSasl(@TempDir Path directory) throws IOException {
+  void castellanAndApacheBrokersReplicateOverSaslSsl(@TempDir Path directory) throws IOException {
     Certified own = Certified.make(directory, "member");
     Path trust = Certified.trusting(directory.resolve("trust.p12"), own);
     int tls = Ports.free();
@@ -106,10 +107,10 @@ class SecuredClusterTest {
       String bootstrap = "--bootstrap-server 127.0.0.1:" + first;
       run(tools, StockTool.TOPICS, bootstrap + " --create --topic t --replica-assignment 0:1,1:0");
       Waiting.until(
-          "both to be in sync",
+          "both replicas to be in sync",
           Duration.ofSeconds(60),
           () ->
-              // Which broker the tool asks is its own affair; one may not know the topic yet.
+              // The tool may contact either broker, and one may not know the topic yet.
               tools
                   .run(StockTool.TOPICS, (bootstrap + " --describe --topic t").split(" "))
                   .out()

@@ -34,7 +34,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Stock clients of several eras prove who they are, by TLS and by SASL, and are served. */
+/**
+ * Tests TLS and SASL authentication, ACLs and delegation tokens with Apache Kafka clients of
+ * several releases.
+ */
 @ExtendWith(LeakCheck.class)
 class SecuredListenersTest {
   private static final Workspace WORKSPACE = new Workspace("secured");
@@ -74,7 +77,8 @@ class SecuredListenersTest {
     lines.add("advertised.listeners=" + listeners);
     lines.addAll(store("keystore", server.keys()).lines().toList());
     lines.addAll(trust.lines().toList());
-    lines.add("ssl.client.auth=required"); // of SSL alone: clients of SASL_SSL have no certificate
+    // SSL listener only; SASL_SSL clients have no certificate
+    lines.add("ssl.client.auth=required");
     lines.add("ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/L,DEFAULT");
     lines.add("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
     lines.add("delegation.token.secret.key=of-all-brokers");
@@ -82,7 +86,7 @@ class SecuredListenersTest {
     lines.add("share.coordinator.state.topic.min.isr=1");
     lines.add("share.coordinator.state.topic.num.partitions=1");
     lines.add("authorizer.class.name=kafka.security.authorizer.AclAuthorizer");
-    // Who comes without a name is the operator.
+    // The test runs its admin commands as the anonymous user.
     lines.add("super.users=User:operator;User:ANONYMOUS");
     lines.add(
         "listener.name.sasl_plaintext.plain.sasl.jaas.config="
@@ -172,8 +176,8 @@ class SecuredListenersTest {
   }
 
   @ParameterizedTest
-  @MethodSource("ways")
-  void clientsAreServedOnceTheyHaveProvedWhoTheyAre(
+  @MethodSource("authenticationMethods")
+  void authenticatedClientsCanProduceAndConsume(
       StockRelease release, String protocol, String mechanism) throws IOException {
     String login = mechanism.isEmpty() ? keys : login(mechanism, "alice", "secret");
     String config = file(protocol, trust, login);
@@ -219,9 +223,12 @@ class SecuredListenersTest {
     }
   }
 
-  /** By the tools of two generations: one asks the broker, one writes to ZooKeeper. */
+  /**
+   * Uses two generations of kafka-acls: one goes through the broker and the other writes to
+   * ZooKeeper.
+   */
   @Test
-  void rulesSayWhoMayDoWhat() throws IOException {
+  void aclsControlTopicAccess() throws IOException {
     String config = file("SASL_PLAINTEXT", login("PLAIN", "bob", "secret"));
     String broker = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String zooKeeper = "--authorizer-properties zookeeper.connect=127.0.0.1:" + ZOOKEEPER;
@@ -239,8 +246,8 @@ class SecuredListenersTest {
       acls(
           tools,
           broker,
-          "--add --allow-principal User:bob --producer --topic bobs-"
-              + " --resource-pattern-type prefixed");
+          "--add --allow-principal User:bob --producer --topic bobs- --resource-pattern-type"
+              + " prefixed");
       assertEquals("bobs-own\n", topics(tools, config));
       ToolRun allowed = produce(tools, config, "bobs-own");
       assertFalse((allowed.out() + allowed.err()).contains("ERROR"), allowed::toString);
@@ -249,15 +256,17 @@ class SecuredListenersTest {
       assertTrue(listed.contains("principal=User:bob, host=*, operation=WRITE"), listed);
       acls(old, zooKeeper, "--add --deny-principal User:bob --operation Describe --topic bobs-own");
       Waiting.until(
-          "the rule to count", Duration.ofSeconds(20), () -> topics(tools, config).isEmpty());
+          "the deny ACL to take effect",
+          Duration.ofSeconds(20),
+          () -> topics(tools, config).isEmpty());
       acls(tools, broker, "--remove --force --topic bobs-own --resource-pattern-type any");
       assertEquals("bobs-own\n", topics(tools, config));
     }
   }
 
-  /** Members of the newer groups ask what others never ask (KIP-848, KIP-932). */
+  /** KIP-848 and share group (KIP-932) members use APIs that classic consumers never call. */
   @Test
-  void whoMayReadMayJoinGroupsOfEveryKind() throws IOException {
+  void readAclAllowsJoiningEveryGroupType() throws IOException {
     String login = login("PLAIN", "carol", "secret");
     String carol = file("SASL_PLAINTEXT", login);
     String modern = file("SASL_PLAINTEXT", login, "group.protocol=consumer\n");
@@ -274,8 +283,8 @@ class SecuredListenersTest {
           tools,
           StockTool.CONFIGS,
           operator
-              + " --alter --entity-type groups --entity-name carols-shared"
-              + " --add-config share.auto.offset.reset=earliest");
+              + " --alter --entity-type groups --entity-name carols-shared --add-config"
+              + " share.auto.offset.reset=earliest");
       String three = " --topic carols-topic --max-messages 3 --timeout-ms 30000 --group ";
       String read =
           run(
@@ -297,14 +306,14 @@ class SecuredListenersTest {
     }
   }
 
-  /** Not only brokers, then: an operator ends what hangs (KIP-664). */
+  /** An operator, and not only a broker, may abort a hanging transaction (KIP-664). */
   @Test
-  void whoMayAlterTheClusterEndsTransactions() throws IOException {
+  void clusterAlterAclAllowsAbortingTransactions() throws IOException {
     String dave = file("SASL_PLAINTEXT", login("PLAIN", "dave", "secret"));
     String operator = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String[] abort =
         ("--bootstrap-server 127.0.0.1:%d --command-config %s abort --topic daves --partition 0"
-                + " --producer-id 7 --producer-epoch 0 --coordinator-epoch 0")
+             + " --producer-id 7 --producer-epoch 0 --coordinator-epoch 0")
             .formatted(SASL_PLAINTEXT, dave)
             .split(" ");
     try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_9_2)) {
@@ -325,9 +334,12 @@ class SecuredListenersTest {
     return run.out();
   }
 
-  /** Who holds a token of alice's is alice, until she ends it; and can have no more of them. */
+  /**
+   * A client with alice's token acts as alice until she expires it, but cannot create further
+   * tokens.
+   */
   @Test
-  void whoHasATokenStandsForItsOwner() throws IOException {
+  void delegationTokenAuthenticatesAsItsOwner() throws IOException {
     String alice = file("SASL_PLAINTEXT", login("PLAIN", "alice", "secret"));
     try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_9_2)) {
       ToolRun created = tokens(tools, alice, "--create --max-life-time-period -1");
@@ -357,7 +369,10 @@ class SecuredListenersTest {
     }
   }
 
-  /** In a JVM of its own: the client's SCRAM is registered in it once, and forgets tokens later. */
+  /**
+   * Uses a new JVM, because the client registers its SCRAM provider only once per JVM and later
+   * logins ignore tokens.
+   */
   private static void assertRefused(String why, String holder) {
     try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_9_2)) {
       ToolRun run = tokens(tools, holder, "--create --max-life-time-period -1");
@@ -403,7 +418,7 @@ class SecuredListenersTest {
   }
 
   @Test
-  void whoFailsIsToldSo() throws IOException {
+  void wrongPasswordReportsAuthenticationFailure() throws IOException {
     try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_9_2)) {
       ToolRun listed =
           tools.run(
@@ -417,8 +432,8 @@ class SecuredListenersTest {
       assertTrue(
           (listed.out() + listed.err())
               .contains(
-                  "Authentication failed during authentication due to invalid credentials with"
-                      + " SASL mechanism SCRAM-SHA-256"),
+                  "Authentication failed during authentication due to invalid credentials with SASL"
+                      + " mechanism SCRAM-SHA-256"),
           listed::toString);
     }
   }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a broker for the settings of topics and for its own. */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+/** Sends DescribeConfigs requests for topics and brokers, and records the responses. */
+@SuppressWarnings("NullAway") // the broker is expected to respond
 final class SettingsQuestions {
   private static final byte TOPIC = 2;
   private static final byte BROKER = 4;
@@ -56,12 +56,15 @@ final class SettingsQuestions {
         .map(String::valueOf)
         .sorted()
         .forEach(one -> told.append("\n    ").append(one));
-    // Which 3.9.2 denies of every value: only its answers to later versions know of defaults.
+    // Ignore isDefault, which 3.9.2 sets to false for every value; only later API versions report
+    // defaults.
     String text = told.toString().replaceAll("isDefault=\\w+, ", "");
     table.say("DescribeConfigs, " + what, version, text);
   }
 
-  /** What settings mean is said in each server's own words. */
+  /**
+   * Describes a resource without documentation strings, whose wording differs between the servers.
+   */
   private DescribeConfigs.Response.Result ask(
       int version, byte type, String name, @Nullable List<String> keys) throws IOException {
     return session

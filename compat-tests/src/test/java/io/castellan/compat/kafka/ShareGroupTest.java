@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Share groups (KIP-932) with the clients and tools of 4.4. */
+/** Tests share groups (KIP-932) with the clients and tools of Apache Kafka 4.4. */
 @ExtendWith(LeakCheck.class)
 class ShareGroupTest {
   private static final String[] LINES = {
@@ -32,7 +32,7 @@ class ShareGroupTest {
     "share.coordinator.state.topic.num.partitions=5"
   };
 
-  /** What stock 4.4.0 lets happen, too; see {@link #stockDoesTheSame}. */
+  /** The expected output, which {@link #stockDoesTheSame} checks against Apache Kafka 4.4.0. */
   private static final String STORY =
       """
       first: {0=1, 1=1, 2=1, 3=1, 4=1, 5=1, 6=1, 7=1, 8=1, 9=1}
@@ -46,7 +46,7 @@ class ShareGroupTest {
   @TempDir Path directory;
 
   @Test
-  void membersShareRecordsAndToolsLookAfterThem() throws Exception {
+  void shareConsumersAndShareGroupToolsWork() throws Exception {
     int port = Ports.free();
     try (ServerProcess server =
         CastellanProcess.both(directory, Ports.free(), port, List.of(LINES), Jvm.LIGHT)) {
@@ -56,7 +56,7 @@ class ShareGroupTest {
   }
 
   @Test
-  void stockDoesTheSame() throws Exception {
+  void apacheKafkaProducesSameTranscript() throws Exception {
     if (Matrix.isFull()) {
       int port = Ports.free();
       try (ServerProcess server =
@@ -86,7 +86,7 @@ class ShareGroupTest {
       assertEquals(
           "g shared 0", lastRow(run(tools, group, "--describe")).replaceAll(" \\d+ \\d+$", ""));
       assertEquals(0, run(tools, group, "--delete").exitCode());
-      // Another group of the name knows nothing of what this one has read.
+      // A new group with the same name has no state from the deleted one.
       String settings = "--alter --entity-type groups --entity-name g --add-config ";
       tools.run(
           StockTool.CONFIGS,
@@ -117,7 +117,7 @@ class ShareGroupTest {
         Stream.concat(Stream.of(group), Stream.of(options.split(" ", -1))).toArray(String[]::new));
   }
 
-  /** The last line of a table, with one blank between its columns. */
+  /** Returns the last row of a table, with single spaces between its columns. */
   private static String lastRow(ToolRun run) {
     List<String> rows = run.lines().stream().filter(line -> !line.isBlank()).toList();
     return rows.isEmpty() ? "" : rows.get(rows.size() - 1).strip().replaceAll(" +", " ");

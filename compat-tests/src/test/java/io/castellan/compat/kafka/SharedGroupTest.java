@@ -25,9 +25,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One group whose members come from many releases and libraries: they share its partitions, members
- * come and go, and the coordinator is killed among them. No acknowledged commit is lost: nobody
- * begins before one that was acknowledged earlier.
+ * Tests one consumer group whose members use many client releases and libraries, while members join
+ * and leave and the coordinator is killed. No acknowledged commit may be lost, so no member may
+ * start before a committed offset.
  */
 @ExtendWith(LeakCheck.class)
 class SharedGroupTest {
@@ -46,7 +46,7 @@ class SharedGroupTest {
   @TempDir Path directory;
 
   @Test
-  void clientsOfEveryEraShareOneGroupThroughACoordinatorsDeath() throws Exception {
+  void clientsOfAllReleasesShareGroupAcrossCoordinatorCrash() throws Exception {
     List<StockRelease> releases =
         Matrix.isFull()
             ? StockRelease.kafkaClients().stream().filter(r -> r.isAtLeast(0, 9)).toList()
@@ -74,7 +74,7 @@ class SharedGroupTest {
   }
 
   @Test
-  void cooperativeMembersKeepWhatTheyHold() throws Exception {
+  void cooperativeRebalanceKeepsUnmovedPartitions() throws Exception {
     String[] cooperative = {
       "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
     };
@@ -83,14 +83,15 @@ class SharedGroupTest {
       cast.awaitShare(1);
       cast.join(StockRelease.KAFKA_2_7_2, "second", 1, cooperative);
       cast.awaitShare(2);
-      // Six of the twelve moved once; what a member keeps, it does not begin again.
+      // Six of the twelve partitions moved once. A member does not restart the partitions that it
+      // keeps.
       assertEquals(12 + 6, cast.journals.startCount());
     }
   }
 
-  /** KIP-848: and back again. */
+  /** Upgrades the group from the classic protocol to KIP-848 and downgrades it again. */
   @Test
-  void aGroupChangesItsProtocolWhileItIsRead() throws Exception {
+  void groupMigratesProtocolWhileConsuming() throws Exception {
     String assigned = "group.protocol=consumer";
     try (Cast cast = new Cast(6);
         Clerk clerk = new Clerk(StockRelease.KAFKA_4_4_0)) {
@@ -135,7 +136,7 @@ class SharedGroupTest {
     }
   }
 
-  /** A broker, the members, and what they tell. */
+  /** A broker, the group's consumers and their journals. */
   private final class Cast implements AutoCloseable {
     private final int partitions;
     private final int zooKeeperPort = Ports.free();
@@ -197,7 +198,9 @@ class SharedGroupTest {
     }
 
     void awaitShare(int members) {
-      await(members + " members share", () -> journals.share(members, partitions));
+      await(
+          members + " members to be assigned partitions",
+          () -> journals.share(members, partitions));
     }
 
     void awaitType(Clerk clerk, String type) {
@@ -221,11 +224,13 @@ class SharedGroupTest {
       }
     }
 
-    /** The records are there before it dies; a part of them is committed. */
+    /**
+     * Produces records, waits until some of them are committed, then kills and restarts the broker.
+     */
     void killTheCoordinatorWhileTheyRead() {
       Map<Integer, Long> earlier = journals.committed();
       produce(RECORDS);
-      await("a commit of what is new", () -> !journals.committed().equals(earlier));
+      await("a commit of the new records", () -> !journals.committed().equals(earlier));
       broker.kill();
       committed = journals.committed();
       before = journals.lengths();
@@ -234,12 +239,18 @@ class SharedGroupTest {
 
     void assertNobodyBeganBeforeAnAcknowledgedCommit() {
       List<long[]> starts = journals.starts(before);
-      assertFalse(starts.isEmpty(), "nobody was given a partition after the restart");
+      assertFalse(starts.isEmpty(), "no member was assigned a partition after the restart");
       for (long[] start : starts) {
         long acknowledged = committed.getOrDefault((int) start[0], 0L);
         assertTrue(
             start[1] >= acknowledged,
-            () -> "partition " + start[0] + " from " + start[1] + ", committed " + acknowledged);
+            () ->
+                "partition "
+                    + start[0]
+                    + " started at offset "
+                    + start[1]
+                    + ", committed "
+                    + acknowledged);
       }
     }
 

@@ -21,12 +21,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What stock brokers ask of their ZooKeeper in bad times: restarts, a controller that dies, one
- * that stops for longer than its session, topics deleted, settings changed. Each takes a minute or
- * two, so a build runs {@link MixedPairTest} only.
+ * Tests Apache Kafka brokers on Castellan's ZooKeeper through restarts, a controller crash, a
+ * controller pause longer than its session timeout, topic deletion and config changes. Each run
+ * takes a minute or two, so the default build runs only {@link MixedPairTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class StockBrokersTest {
   private static final List<String> THREE = List.of("one", "two", "three");
 
@@ -38,7 +38,8 @@ class StockBrokersTest {
   @EnumSource(
       value = StockRelease.class,
       names = {"KAFKA_2_7_2", "KAFKA_3_9_2"})
-  void surviveWhatHappensToThem(StockRelease release, @TempDir Path directory) {
+  void apacheBrokersSurviveControllerFailuresAndRestarts(
+      StockRelease release, @TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
         BrokerPair pair = new BrokerPair(release, directory, "127.0.0.1:" + port)) {
@@ -94,7 +95,7 @@ class StockBrokersTest {
     assertEquals(other, pair.controller());
   }
 
-  /** A process that stands still keeps its connection; only its session's time tells. */
+  /** A paused process keeps its connection open, so only the session timeout detects it. */
   private static void aStoppedControllerLosesItsSession(BrokerPair pair) {
     int stopped = pair.controller();
     int other = 1 - stopped;
@@ -105,8 +106,8 @@ class StockBrokersTest {
     try {
       pair.awaitRegistered(other);
       Duration took = Duration.ofNanos(System.nanoTime() - begun);
-      // The broker has sent something within the third of the timeout before it stopped, and the
-      // server looks once a tick.
+      // The broker pinged at most a third of the timeout before the pause, and the server checks
+      // for expiry once per tick.
       assertTrue(
           took.compareTo(BrokerPair.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3)) > 0,
           took::toString);

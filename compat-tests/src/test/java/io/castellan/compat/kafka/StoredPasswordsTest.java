@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The passwords of key stores stand in ZooKeeper, encrypted: stock's tool and ours write what the
- * other reads, and key stores change while a broker runs.
+ * Tests key store passwords that are stored encrypted in ZooKeeper. Apache Kafka and Castellan must
+ * each decrypt what the other wrote, and key stores can be replaced on a running broker.
  */
 @ExtendWith(LeakCheck.class)
 class StoredPasswordsTest {
@@ -47,8 +47,8 @@ class StoredPasswordsTest {
   }
 
   @Test
-  @SuppressWarnings("try") // servers are there for as long as they are open
-  void whatOneEncryptsTheOtherReads() {
+  @SuppressWarnings("try") // the server resources only need to stay open
+  void apacheKafkaAndCastellanDecryptEachOthersPasswords() {
     String connect = "127.0.0.1:" + zooKeeperPort;
     String listeners = "PLAINTEXT://127.0.0.1:" + plainPort + ",SSL://127.0.0.1:" + tlsPort;
     List<String> lines =
@@ -67,16 +67,16 @@ class StoredPasswordsTest {
 
       try (ServerProcess ours =
           CastellanProcess.kafka(broker, plainPort, connect, lines, Jvm.LIGHT)) {
-        awaitKeysOf(first, "passwords of stock's tool");
+        awaitKeysOf(first, "Castellan to use the password written by Apache's tool");
         alter(
             tools,
             "--bootstrap-server 127.0.0.1:" + plainPort,
             KEYS + "location=" + second.keys() + "," + password);
-        awaitKeysOf(second, "other keys of a running broker");
+        awaitKeysOf(second, "the running broker to use the new key store");
       }
       try (ServerProcess stock =
           StockServers.kafka(RELEASE, broker, plainPort, connect, lines, Jvm.LIGHT)) {
-        awaitKeysOf(second, "what ours has encrypted, read by stock");
+        awaitKeysOf(second, "Apache Kafka to use the password written by Castellan");
       }
     }
   }
@@ -90,7 +90,10 @@ class StoredPasswordsTest {
     assertEquals(0, run.exitCode(), run::toString);
   }
 
-  /** What is no request closes the connection, once the handshake has gone well. */
+  /**
+   * Waits until a TLS handshake with the given certificate succeeds. The broker then closes the
+   * connection on the invalid request.
+   */
   private void awaitKeysOf(Certified server, String what) {
     Path trust = Certified.trusting(files.resolve("trust.p12"), server);
     Waiting.until(

@@ -17,13 +17,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Brokers that were configured for another place end at once, and harm nobody. */
+/**
+ * Tests that a broker with a duplicate broker.id, or with the data directory of another broker or
+ * cluster, exits at startup without affecting the cluster.
+ */
 @ExtendWith(LeakCheck.class)
 class StrayBrokersTest {
   private static final List<String> LINES = List.of("offsets.topic.num.partitions=1");
 
   @Test
-  void sayWhyTheyCannotTakePart(@TempDir Path directory) throws IOException {
+  void misconfiguredBrokerExitsWithExplanation(@TempDir Path directory) throws IOException {
     int port = Ports.free();
     String connect = "127.0.0.1:" + port;
     try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
@@ -41,7 +44,7 @@ class StrayBrokersTest {
                   Ports.free(),
                   connect,
                   "broker.id=0",
-                  "zookeeper.session.timeout.ms=4000")); // for which it waits for the id
+                  "zookeeper.session.timeout.ms=4000")); // how long it waits for the id
 
       cluster.broker(1).stop();
       assertRefused(

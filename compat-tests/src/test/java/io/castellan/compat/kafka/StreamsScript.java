@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Says heartbeats of members of streams groups to a broker, and writes down what is answered. */
+/** Sends StreamsGroupHeartbeat requests to a broker and records the responses in a transcript. */
 final class StreamsScript {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int TIMEOUT_MS = 300_000;
@@ -26,7 +26,7 @@ final class StreamsScript {
     this.session = session;
   }
 
-  /** A member's words; whoever says nothing more repeats what it is. */
+  /** The fields of a heartbeat. A null or -1 field means unchanged. */
   record Member(
       String group,
       String id,
@@ -42,7 +42,7 @@ final class StreamsScript {
       return new Member(group, id, epoch, null, -1, null, null, null, false);
     }
 
-    /** Says everything, as at a join. */
+    /** Returns a full heartbeat with a topology, as sent on joining. */
     Member running(Request.@Nullable Topology runs) {
       return new Member(
           group, id, epoch, instance, TIMEOUT_MS, runs, List.of(), "process-" + id, endsAll);
@@ -53,7 +53,7 @@ final class StreamsScript {
           group, id, epoch, newInstance, timeoutMs, topology, owned, process, endsAll);
     }
 
-    /** Names its tasks, such as {@code 0_1}. */
+    /** Returns a heartbeat that reports the given active tasks, such as {@code 0_1}. */
     Member owning(String... tasks) {
       TreeMap<String, List<Integer>> byPart = new TreeMap<>();
       for (String task : tasks) {
@@ -72,7 +72,7 @@ final class StreamsScript {
     }
   }
 
-  /** Waits until somebody answers for a group. */
+  /** Waits until the group's coordinator is available. */
   void awaitCoordinator(String group) {
     Waiting.until(
         "the coordinator of " + group,
@@ -85,14 +85,14 @@ final class StreamsScript {
             });
   }
 
-  /** Says it, and writes the answer down. */
+  /** Sends a heartbeat and records the response. */
   Response say(String what, Member member) {
     Response answer = ask(member);
     write(what, answer);
     return answer;
   }
 
-  /** The same until the answer is as it is to be; only that one is written down. */
+  /** Repeats a heartbeat until the response meets the condition, and records only that response. */
   Response sayUntil(String what, Member member, Predicate<Response> is) {
     Response[] last = new Response[1];
     try {
@@ -145,7 +145,7 @@ final class StreamsScript {
     }
   }
 
-  /** How many active tasks a member is told; -1 for no news. */
+  /** Returns the number of active tasks in the response, or -1 if the assignment is unchanged. */
   static int activeCount(Response answer) {
     List<Response.TaskIds> tasks = answer.activeTasks();
     return tasks == null ? -1 : tasks.stream().mapToInt(part -> part.partitions().size()).sum();

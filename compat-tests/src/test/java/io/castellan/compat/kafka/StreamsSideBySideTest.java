@@ -22,13 +22,16 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Members of streams groups (KIP-1071) are told what 4.4.0 tells them, whatever they say. */
+/**
+ * Tests that valid and invalid requests from streams group members (KIP-1071) get the same
+ * responses as on Apache Kafka 4.4.0.
+ */
 @ExtendWith(LeakCheck.class)
 class StreamsSideBySideTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @Test
-  void tellWhat440Tells() throws Exception {
+  void responsesMatchKafka440() throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     try (Workspace workspace = new Workspace("streams-heartbeats");
         Pair stock = Pair.kraft(StockRelease.KAFKA_4_4_0, workspace.directory("stock"), Jvm.LIGHT);
@@ -52,7 +55,7 @@ class StreamsSideBySideTest {
     }
   }
 
-  /** Reads a topic, repartitions it by word, counts. */
+  /** Returns a word count topology that reads a topic, repartitions by word and counts. */
   private static Topology wordCount(int epoch, String source, String prefix) {
     TopicInfo byWord = new TopicInfo(prefix + "-by-word", 0, (short) 0, List.of());
     TopicInfo counts = new TopicInfo(prefix + "-counts", 0, (short) 0, List.of());
@@ -77,7 +80,7 @@ class StreamsSideBySideTest {
                 List.of())));
   }
 
-  /** Joins two topics, whose partitions do not match. */
+  /** Returns a topology that joins two topics with different partition counts. */
   private static Topology join() {
     return new Topology(
         0,
@@ -97,61 +100,65 @@ class StreamsSideBySideTest {
     Topology runs = wordCount(0, "text", "f");
     script.say("an unknown group", Member.of("none", "m", 3));
     script.say("leaving an unknown group", Member.of("none", "m", -1));
-    script.say("no group", Member.of("", "m", 0).running(runs));
-    script.say("no id", Member.of("f", "", 0).running(runs));
-    script.say("an epoch below all", Member.of("f", "m", -3).running(runs));
-    script.say("away without an instance", Member.of("f", "m", -2));
-    script.say("an empty instance", Member.of("f", "m", 0).running(runs).as(""));
-    script.say("a join that says nothing", Member.of("f", "m", 0));
+    script.say("an empty group id", Member.of("", "m", 0).running(runs));
+    script.say("an empty member id", Member.of("f", "", 0).running(runs));
+    script.say("an invalid negative epoch", Member.of("f", "m", -3).running(runs));
+    script.say("a static leave without an instance id", Member.of("f", "m", -2));
+    script.say("an empty instance id", Member.of("f", "m", 0).running(runs).as(""));
+    script.say("a join without required fields", Member.of("f", "m", 0));
     script.say("a join without a topology", Member.of("f", "m", 0).running(null));
     script.say("a join with tasks", Member.of("f", "m", 0).running(runs).owning("0_0"));
-    script.say("a topology later", Member.of("f", "m", 1).running(runs));
+    script.say("a topology after joining", Member.of("f", "m", 1).running(runs));
   }
 
   private static void topics(StreamsScript script) {
     script.say(
-        "a source that is not there", Member.of("x", "m", 0).running(wordCount(0, "nowhere", "x")));
-    script.say("it leaves", Member.of("x", "m", -1));
-    script.say("sources that do not match", Member.of("u", "m", 0).running(join()));
-    script.say("it leaves as well", Member.of("u", "m", -1));
+        "a missing source topic", Member.of("x", "m", 0).running(wordCount(0, "nowhere", "x")));
+    script.say("the member with the missing source leaves", Member.of("x", "m", -1));
+    script.say("source topics that are not copartitioned", Member.of("u", "m", 0).running(join()));
+    script.say("the member with mismatched sources leaves", Member.of("u", "m", -1));
   }
 
   private static void twoMembers(StreamsScript script) {
     Topology runs = wordCount(1, "text", "g");
-    script.say("the first joins", Member.of("g", "a", 0).running(runs));
+    script.say("the first member joins", Member.of("g", "a", 0).running(runs));
     int epoch =
         script
             .sayUntil(
-                "it gets its tasks",
+                "the first member gets its tasks",
                 Member.of("g", "a", 0).running(runs),
                 answer -> activeCount(answer) == 4)
             .memberEpoch();
-    script.say("it is alive", Member.of("g", "a", epoch));
-    script.say("it says all", Member.of("g", "a", epoch).owning("0_0", "0_1", "1_0", "1_1"));
-    script.say("a task that is not there", Member.of("g", "a", epoch).owning("7_0"));
-    script.say("a partition that is not there", Member.of("g", "a", epoch).owning("0_9"));
+    script.say("a minimal heartbeat", Member.of("g", "a", epoch));
+    script.say("a full heartbeat", Member.of("g", "a", epoch).owning("0_0", "0_1", "1_0", "1_1"));
+    script.say("an unknown subtopology", Member.of("g", "a", epoch).owning("7_0"));
+    script.say("an unknown partition", Member.of("g", "a", epoch).owning("0_9"));
     script.say("a later epoch", Member.of("g", "a", epoch + 4));
     script.say("an unknown member", Member.of("g", "z", 1));
-    script.say("it begins anew", Member.of("g", "a", 0).running(runs));
+    script.say("the first member rejoins", Member.of("g", "a", 0).running(runs));
     script.say("an older topology", Member.of("g", "o", 0).running(wordCount(0, "text", "g")));
-    script.say("its member leaves", Member.of("g", "o", -1));
+    script.say("the member with the older topology leaves", Member.of("g", "o", -1));
     script.say("a newer topology", Member.of("g", "n", 0).running(wordCount(2, "text", "g")));
     script.say("another topology", Member.of("g", "n", 0).running(wordCount(1, "more", "g")));
-    script.say("the second asks for the end", Member.of("g", "b", 0).running(runs).endingAll());
-    script.say("the second leaves", Member.of("g", "b", -1));
-    script.say("it has left", Member.of("g", "b", 2));
-    script.say("it leaves again", Member.of("g", "b", -1));
-    script.say("the first leaves", Member.of("g", "a", -1));
+    script.say(
+        "the second member requests a shutdown", Member.of("g", "b", 0).running(runs).endingAll());
+    script.say("the second member leaves", Member.of("g", "b", -1));
+    script.say("a heartbeat after leaving", Member.of("g", "b", 2));
+    script.say("the second member leaves again", Member.of("g", "b", -1));
+    script.say("the first member leaves", Member.of("g", "a", -1));
   }
 
   private static void staticMembers(StreamsScript script) {
     Topology runs = wordCount(0, "text", "s");
     script.say("a static member", Member.of("s", "a", 0).running(runs).as("i"));
-    script.say("another of its name", Member.of("s", "b", 0).running(runs).as("i"));
-    script.say("it goes for a while", Member.of("s", "a", -2).as("i"));
-    script.say("it is back under another id", Member.of("s", "b", 0).running(runs).as("i"));
-    script.say("the one before", Member.of("s", "a", 2).as("i"));
-    script.say("the one before leaves", Member.of("s", "a", -1).as("i"));
+    script.say(
+        "another member with the same instance id", Member.of("s", "b", 0).running(runs).as("i"));
+    script.say("the static member leaves temporarily", Member.of("s", "a", -2).as("i"));
+    script.say(
+        "the static member rejoins with a new member id",
+        Member.of("s", "b", 0).running(runs).as("i"));
+    script.say("a heartbeat with the old member id", Member.of("s", "a", 2).as("i"));
+    script.say("a leave with the old member id", Member.of("s", "a", -1).as("i"));
     script.say("an unknown instance", Member.of("s", "a", 2).as("j"));
   }
 }

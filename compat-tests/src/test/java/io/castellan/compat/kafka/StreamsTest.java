@@ -25,20 +25,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * An application of Kafka Streams counts words while it and the broker are killed: each word is
- * counted from one to as often as it was written, without a gap and without a repetition.
+ * Runs a Kafka Streams word count while the application and the broker are killed. The counts of
+ * each word must run from 1 to its number of occurrences, without gaps or duplicates.
  */
 @ExtendWith(LeakCheck.class)
 class StreamsTest {
   private static final String INPUT = "texts";
   private static final String OUTPUT = "counts";
 
-  /** Of each round, with two words each: enough that a kill comes before the end. */
+  /**
+   * Records per round, with two words each. There are enough that a kill comes before they are all
+   * processed.
+   */
   private static final int RECORDS = Matrix.isFull() ? 20_000 : 5_000;
 
   private static final int ROUNDS = 3;
 
-  /** Who is dead is missed soon, whichever protocol the group has. */
+  /**
+   * Short session timeouts, so that a killed member is detected quickly with either group protocol.
+   */
   private static final String[] BROKER = {
     "offsets.topic.num.partitions=3",
     "transaction.state.log.num.partitions=3",
@@ -50,7 +55,7 @@ class StreamsTest {
     "group.streams.heartbeat.interval.ms=500"
   };
 
-  /** An application's release, and what differs in its settings. */
+  /** A Kafka Streams release and its config overrides. */
   record Application(StockRelease release, List<String> settings) {
     static Application of(StockRelease release, String... settings) {
       return new Application(release, List.of(settings));
@@ -81,7 +86,7 @@ class StreamsTest {
 
   @ParameterizedTest
   @MethodSource("applications")
-  void countsEveryWordOnceThroughKills(Application application, @TempDir Path directory)
+  void countsEveryWordExactlyOnceAcrossCrashes(Application application, @TempDir Path directory)
       throws Exception {
     Files.createDirectories(directory.resolve("kafka"));
     try (ServerProcess zooKeeper =
@@ -123,7 +128,10 @@ class StreamsTest {
         directory.resolve("kafka"), port, "127.0.0.1:" + zooKeeperPort, BROKER);
   }
 
-  /** Starts the application on a machine that is new to it: its state is in the broker. */
+  /**
+   * Starts the application with an empty state directory, so that it restores its state from the
+   * broker.
+   */
   private ServerProcess start(Application application, Path directory, String machine) {
     List<String> settings =
         new ArrayList<>(
@@ -135,14 +143,17 @@ class StreamsTest {
                 "producer.transaction.timeout.ms=10000"));
     settings.addAll(application.settings);
     if (!settings.contains("group.protocol=streams")) {
-      settings.add("session.timeout.ms=6000"); // else the coordinator says
+      // with the streams protocol, the broker sets it
+      settings.add("session.timeout.ms=6000");
     }
     Path file = StockServers.write(directory.resolve("application.properties"), settings);
     return StockServers.program(
         application.release, CountWords.class, List.of(INPUT, OUTPUT, file.toString()), directory);
   }
 
-  /** The word "value" in every record, and each number up to {@link #RECORDS} in one. */
+  /**
+   * Writes records that each contain the word "value" and one of {@link #RECORDS} distinct numbers.
+   */
   private void write(Clerk clerk) {
     clerk.write(bootstrap, INPUT, RECORDS);
   }
@@ -161,14 +172,14 @@ class StreamsTest {
                     parts -> parts[0],
                     TreeMap::new,
                     Collectors.mapping(parts -> Long.parseLong(parts[1]), Collectors.toList())));
-    assertEquals(RECORDS + 1, counts.size(), "different words");
+    assertEquals(RECORDS + 1, counts.size(), "distinct words");
     counts
         .entrySet()
         .removeIf(
             word ->
                 word.getValue()
                     .equals(upTo(word.getKey().equals("value") ? ROUNDS * RECORDS : ROUNDS)));
-    assertEquals(Map.of(), counts, "words that were not counted once each time");
+    assertEquals(Map.of(), counts, "words that were not counted exactly once per occurrence");
   }
 
   private static List<Long> upTo(int last) {

@@ -17,19 +17,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A stock cluster becomes ours broker by broker, on the same data directories, and stock again,
- * while producers go on writing. Takes minutes, so a build runs {@link ReplicaAmongStockTest} and
- * {@link ControllerOfStockTest} only.
+ * Migrates an Apache Kafka cluster to Castellan broker by broker on the same data directories, and
+ * back again, while producers keep writing. It takes minutes, so the default build runs only {@link
+ * ReplicaAmongStockTest} and {@link ControllerOfStockTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class SwappedBrokersTest {
   private static final StockRelease STOCK = StockRelease.KAFKA_3_4_1;
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 6;
   private static final long PROGRESS = 500;
 
-  /** As a cluster has them that wants to lose nothing; all else is the default. */
+  /** The usual config of a durable cluster. Everything else is left at its default. */
   private static final List<String> LINES =
       List.of(
           "min.insync.replicas=2",
@@ -41,7 +41,7 @@ class SwappedBrokersTest {
   }
 
   @Test
-  void losesNoRecordAndRepeatsNoneThereAndBack(@TempDir Path directory) {
+  void rollingMigrationAndRollbackLoseAndDuplicateNoRecords(@TempDir Path directory) {
     int port = Ports.free();
     try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
         MixedCluster cluster = new MixedCluster(directory, "127.0.0.1:" + port, LINES, STOCK)) {

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * What a user does with the tools of a release on a single broker, right and wrong, in its words.
+ * Runs valid and invalid topic, console, group, config and performance commands on a single broker
+ * with one release's tools.
  */
 final class ToolScript {
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
@@ -23,12 +24,12 @@ final class ToolScript {
 
   private ToolScript(ToolSession session) {
     this.session = session;
-    // The producer and GetOffsetShell of 2.7 are the last to be told of brokers as a list.
+    // The console producer and GetOffsetShell of 2.7 are the last that take --broker-list.
     brokerOption = session.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
     prefix = "v" + session.release().version().replace('.', '-');
   }
 
-  /** Does all of it. */
+  /** Runs the whole script. */
   static void play(ToolSession session) {
     ToolScript script = new ToolScript(session);
     script.manageTopics();
@@ -59,7 +60,7 @@ final class ToolScript {
     session.list(TOPICS, prefix);
   }
 
-  /** The tool writes znodes behind the broker's back, and the broker is to follow. */
+  /** The tool writes the znodes directly, and the broker must react to them. */
   private void manageTopicsOnZooKeeper() {
     String topic = prefix + "-on-zookeeper";
     session.runOnZooKeeper(
@@ -139,8 +140,8 @@ final class ToolScript {
     session.run(CONSUMER_GROUPS, "--describe --state --group " + group);
     session.run(CONSUMER_GROUPS, "--describe --members --group " + group);
     if (!session.release().isAtLeast(4, 0)) {
-      // KIP-1043: from DescribeGroups v6 on, a 4.x tool says it as a 4.x broker lets it, which
-      // 3.4.1 is not.
+      // KIP-1043: a 4.x tool reports a missing group differently with DescribeGroups v6, which
+      // 3.4.1 does not support.
       session.run(CONSUMER_GROUPS, "--describe --group " + prefix + "-nobody");
     }
   }

@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A user at a shell: runs the tools of a release against a broker and keeps a transcript of what
- * was typed, what came out and how it ended, without what may differ between two brokers that
- * behave alike. With the system property {@code castellan.keep} it is shown as it grows.
+ * Runs one release's tools against a broker and keeps a transcript of each command, its output and
+ * its exit code. Values that differ between equivalent brokers, such as ports and ids, are masked.
+ * With the system property {@code castellan.keep}, the transcript is also printed as it grows.
  */
 final class ToolSession {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -34,8 +34,8 @@ final class ToolSession {
   private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.,:]*( \\d[\\d.:]*)?");
 
   /**
-   * Replicas that may lead though they are not in sync: none, say brokers that can be asked; stock
-   * ones with ZooKeeper cannot.
+   * Matches the eligible leader replica columns. They are empty on brokers that support them, and
+   * N/A on Apache Kafka in ZooKeeper mode.
    */
   private static final Pattern ELIGIBLE =
       Pattern.compile("Elr:( N/A)?\\s+LastKnownElr:( N/A)?[ \\t]*");
@@ -52,8 +52,10 @@ final class ToolSession {
   }
 
   /**
-   * @param bootstrap a broker
-   * @param connect its ZooKeeper
+   * Creates a session with an empty transcript.
+   *
+   * @param bootstrap the broker's address
+   * @param connect the ZooKeeper connect string
    */
   ToolSession(ToolRunner tools, String bootstrap, String connect) {
     this.tools = tools;
@@ -61,7 +63,10 @@ final class ToolSession {
     this.connect = connect;
   }
 
-  /** Plays a script with the tools of a release on each of two, and compares what they show. */
+  /**
+   * Runs a script with one release's tools against Apache Kafka and Castellan, and asserts that the
+   * transcripts are equal.
+   */
   static void compare(StockRelease release, List<Pair> stockAndOurs, Consumer<ToolSession> script) {
     try (ToolRunner tools = new ToolRunner(release)) {
       List<String> transcripts = new ArrayList<>();
@@ -82,20 +87,20 @@ final class ToolSession {
     return transcript.toString();
   }
 
-  /** The address of the broker, for what is no tool. */
+  /** Returns the broker's address, for clients other than the tools. */
   String bootstrap() {
     return bootstrap;
   }
 
-  /** Runs a tool with {@code --bootstrap-server}; {@code options} are words without quotes. */
+  /**
+   * Runs a tool with {@code --bootstrap-server}. The options are separated by spaces, without
+   * quoting.
+   */
   ToolRun run(StockTool tool, String options) {
     return type(tool, List.of(), "--bootstrap-server " + bootstrap + " " + options);
   }
 
-  /**
-   * Runs a tool that lists names in no order of its own, of which only those that start alike
-   * count.
-   */
+  /** Runs a tool's {@code --list} and records the names that start with the prefix, sorted. */
   ToolRun list(StockTool tool, String namePrefix) {
     return type(
         tool,
@@ -104,7 +109,7 @@ final class ToolSession {
         out -> out.lines().filter(line -> line.startsWith(namePrefix)).sorted());
   }
 
-  /** Runs a tool that shows settings in the order of a hash table. */
+  /** Runs a tool whose output order is arbitrary and records its lines sorted. */
   ToolRun sorted(StockTool tool, String options) {
     return type(
         tool,
@@ -113,7 +118,7 @@ final class ToolSession {
         out -> out.lines().sorted());
   }
 
-  /** Runs a tool of whose lines only that counts which matches. */
+  /** Runs a tool and records only the parts of its output that match the regular expression. */
   ToolRun run(StockTool tool, String options, String expression) {
     Pattern counts = Pattern.compile(expression);
     return type(
@@ -123,7 +128,7 @@ final class ToolSession {
         out -> counts.matcher(out).results().map(MatchResult::group));
   }
 
-  /** Runs a tool until it shows what matches, which is in no transcript. */
+  /** Repeats a tool until its output matches the regular expression. Nothing is recorded. */
   void await(StockTool tool, String options, String expression) {
     Pattern expected = Pattern.compile(expression);
     String[] words = ("--bootstrap-server " + bootstrap + " " + options).split(" ", -1);
@@ -139,7 +144,7 @@ final class ToolSession {
         });
   }
 
-  /** Runs a tool that measures, of which only the last line counts, and no number in it. */
+  /** Runs a performance tool and records only its last line, with the numbers masked. */
   ToolRun measure(StockTool tool, String options) {
     return type(
         tool,
@@ -150,17 +155,17 @@ final class ToolSession {
                 .map(line -> NUMBER.matcher(line).replaceAll("N")));
   }
 
-  /** Runs a tool of 2.7 with {@code --zookeeper}. */
+  /** Runs a tool from 2.7 or older with {@code --zookeeper}. */
   ToolRun runOnZooKeeper(StockTool tool, String options) {
     return type(tool, List.of(), "--zookeeper " + connect + " " + options);
   }
 
-  /** Runs a tool with an option that names the broker otherwise. */
+  /** Runs a tool that takes the broker's address through another option. */
   ToolRun runWith(String brokerOption, StockTool tool, String options) {
     return type(tool, List.of(), brokerOption + " " + bootstrap + " " + options);
   }
 
-  /** The console producer, typing these lines. */
+  /** Runs the console producer with the given input lines. */
   ToolRun produce(List<String> lines, String brokerOption, String options) {
     return type(StockTool.CONSOLE_PRODUCER, lines, brokerOption + " " + bootstrap + " " + options);
   }
@@ -187,8 +192,8 @@ final class ToolSession {
   }
 
   /**
-   * What a failing tool says itself, and the error that it was told; its log and its stack traces
-   * are its release's own affair.
+   * Returns the first two lines of a failed tool's error output, skipping log lines and stack
+   * traces, which depend on the tool's release.
    */
   private static String ownWords(String err) {
     return err.lines()
@@ -206,7 +211,7 @@ final class ToolSession {
         DIRECTORY.matcher(MEMBER_ID.matcher(unnamed).replaceAll("ID")).replaceAll(".../");
     String untimed = TIME.matcher(unhoused).replaceAll("CreateTime:TIME");
     String uniform = ELIGIBLE.matcher(untimed).replaceAll("Elr: none");
-    // Columns are as wide as the ids in them.
+    // Collapse whitespace, because column widths depend on the ids in them.
     return BLANKS.matcher(uniform).replaceAll(" ");
   }
 }

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Kafka's tools of several releases show the same against ours as against a stock pair. */
+/**
+ * Tests that the tools of several Kafka releases print the same output against Castellan as against
+ * Apache Kafka.
+ */
 @ExtendWith(LeakCheck.class)
 class ToolsTest {
   private static final Workspace WORKSPACE = new Workspace("tools");
@@ -21,7 +24,8 @@ class ToolsTest {
 
   @BeforeAll
   static void startBoth() {
-    // Between them the two kinds of build compare with both.
+    // The default build and the full matrix compare with different releases, so that both are
+    // covered.
     StockRelease stock = Matrix.isFull() ? StockRelease.KAFKA_3_9_2 : StockRelease.KAFKA_3_4_1;
     PAIRS.add(Pair.stock(stock, WORKSPACE.directory("stock"), List.of()));
     PAIRS.add(Pair.castellan(WORKSPACE.directory("ours"), List.of()));
@@ -35,7 +39,7 @@ class ToolsTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#kafka")
-  void showWhatTheyShowOfAStockPair(StockRelease release) {
+  void toolOutputMatchesApacheKafka(StockRelease release) {
     ToolSession.compare(release, PAIRS, ToolScript::play);
   }
 }

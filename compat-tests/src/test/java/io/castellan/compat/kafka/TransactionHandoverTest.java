@@ -22,8 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Transactions pass between stock and ours with the directory: what was committed stays so, offsets
- * included, and whoever comes next ends what was left open.
+ * Moves a data directory with transactions between Apache Kafka and Castellan. Committed records
+ * and offsets must stay committed, and the next broker must complete the transactions that were
+ * left open.
  */
 @ExtendWith(LeakCheck.class)
 class TransactionHandoverTest {
@@ -41,7 +42,8 @@ class TransactionHandoverTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void eachEndsWhatTheOtherHasLeftOpen(StockRelease release, @TempDir Path directory) {
+  void eachBrokerCompletesTransactionsLeftOpenByTheOther(
+      StockRelease release, @TempDir Path directory) {
     List<String> committed = new ArrayList<>();
     String stocksView = "";
     try (ToolRunner client = ToolRunner.withOwnClients(StockRelease.KAFKA_3_9_2)) {
@@ -61,7 +63,7 @@ class TransactionHandoverTest {
                 TOPIC);
           }
           if (!stocksView.isEmpty()) {
-            assertEquals(stocksView, view(client, servers), "by kafka-transactions.sh");
+            assertEquals(stocksView, view(client, servers), "output of kafka-transactions.sh");
           }
           int offset = 1 + committed.size();
           run(
@@ -83,7 +85,7 @@ class TransactionHandoverTest {
     }
   }
 
-  /** The values that were committed, and the offset. */
+  /** Returns the committed values and the committed offset. */
   private static List<String> list(ToolRunner client, Pair servers) {
     return run(client, ListValues.class.getName(), servers.bootstrap(), TOPIC, "", "transactions")
         .lines()
@@ -92,7 +94,10 @@ class TransactionHandoverTest {
         .toList();
   }
 
-  /** What {@code kafka-transactions.sh} shows, but for how long transactions have been open. */
+  /**
+   * Returns the output of {@code kafka-transactions.sh}, with the durations of open transactions
+   * masked.
+   */
   private static String view(ToolRunner client, Pair servers) {
     return Stream.of(
             "list",

@@ -20,15 +20,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What {@code kafka-transactions.sh} and {@code kafka-features.sh} of several releases show, of
- * ours as of 3.9.2.
+ * Compares the output of {@code kafka-transactions.sh} and {@code kafka-features.sh} from several
+ * releases on Castellan and on Apache Kafka 3.9.2.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class TransactionToolsSideBySideTest {
   private static final String WORDS_BUT_TIMES = "(?<!\\S)(?!\\d{13})\\S+";
 
-  /** How long a transaction has taken stands behind when it began. */
+  /** A transaction's duration is the column after its start time. */
   private static final String WORDS_BUT_TIMES_AND_DURATIONS = "(?<!\\d{13} )" + WORDS_BUT_TIMES;
 
   private static final Workspace WORKSPACE = new Workspace("transaction-tools");
@@ -41,7 +41,7 @@ class TransactionToolsSideBySideTest {
             "transaction.state.log.num.partitions=1",
             "transaction.state.log.replication.factor=1",
             "transaction.state.log.min.isr=1",
-            // What is left open stays so, however slow the tools are.
+            // Keep open transactions from being aborted, however slow the tools are.
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
     PAIRS.add(Pair.stock(StockRelease.KAFKA_3_9_2, WORKSPACE.directory("stock"), lines));
     PAIRS.add(Pair.castellan(WORKSPACE.directory("ours"), lines));
@@ -59,10 +59,10 @@ class TransactionToolsSideBySideTest {
     WORKSPACE.close();
   }
 
-  /** The tool of 3.9.2 is compared in {@link TransactionHandoverTest}. */
+  /** The 3.9.2 tool is compared in {@link TransactionHandoverTest}. */
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_3_4_1", "KAFKA_4_4_0"})
-  void transactionsAreShownAsByAStockBroker(StockRelease release) {
+  void transactionsToolOutputMatchesApacheKafka(StockRelease release) {
     ToolSession.compare(
         release,
         PAIRS,
@@ -86,7 +86,7 @@ class TransactionToolsSideBySideTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
-  void oldToolsSeeTheFeaturesOfAStockBroker(StockRelease release) {
+  void oldFeaturesToolOutputMatchesApacheKafka(StockRelease release) {
     String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
     ToolSession.compare(
         release,
@@ -94,9 +94,11 @@ class TransactionToolsSideBySideTest {
         session -> assertEquals(0, session.run(StockTool.FEATURES, describe).exitCode()));
   }
 
-  /** Features that may be switched off are told from ApiVersions 4 on (KAFKA-17011). */
+  /**
+   * Features with a minimum version of 0 are reported only from ApiVersions v4 on (KAFKA-17011).
+   */
   @Test
-  void theToolOf39SeesWhatOursOffersBeyondStock() {
+  void featuresToolOf39ListsCastellanOnlyFeatures() {
     try (Clerk clerk = new Clerk(StockRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(
@@ -110,7 +112,7 @@ class TransactionToolsSideBySideTest {
     }
   }
 
-  /** Of each its name, its lowest and highest level, and the one in use. */
+  /** Returns each feature's name, minimum version, maximum version and finalized version. */
   private static List<String> features(Clerk clerk, Pair pair) {
     return clerk
         .run(StockTool.FEATURES, pair.bootstrap(), "describe")

@@ -18,18 +18,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A client that copies one topic to another in transactions, its offsets with them, and what must
- * come of it whatever happens to the brokers and to the client: every record arrives exactly once,
- * in order, for those who read what is committed.
+ * Runs a client that copies one topic to another in transactions that include its offsets, and
+ * verifies the result. Whatever happens to the brokers and the client, read_committed consumers
+ * must see every record exactly once and in order.
  */
 final class TransactionalCopy implements AutoCloseable {
-  /** The copying client's transactional id, and its group. */
+  /** The client's transactional id and group id. */
   static final String ID = "copier";
 
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
 
-  /** Those of some transactions. */
+  /** Enough records for several transactions. */
   private static final int FURTHER_RECORDS = 200;
 
   private final Copier copier;
@@ -40,9 +40,9 @@ final class TransactionalCopy implements AutoCloseable {
   private final Clerk clerk = new Clerk();
   private final List<Client> clients = new ArrayList<>();
 
-  /** One after the other, as a rule. */
+  /** One client process and its journal. Normally only one runs at a time. */
   private record Client(ServerProcess process, Path journal) {
-    /** How often it has told this. */
+    /** Returns the number of journal lines that start with the given text. */
     long count(String fact) {
       return lines().stream().filter(line -> line.startsWith(fact)).count();
     }
@@ -65,12 +65,12 @@ final class TransactionalCopy implements AutoCloseable {
   }
 
   /**
-   * Makes the topics, fills the first, and begins.
+   * Creates the topics, fills the source topic and starts the first client.
    *
-   * @param replicas of each topic
-   * @param records to be copied
-   * @param directory for what the clients write, to be made
-   * @param settings of the clients' consumers
+   * @param replicas the replication factor of both topics
+   * @param records the number of records to copy
+   * @param directory the directory to create for the clients' files
+   * @param settings the config of the clients' consumers
    */
   TransactionalCopy(
       Copier copier,
@@ -91,7 +91,7 @@ final class TransactionalCopy implements AutoCloseable {
     startClient();
   }
 
-  /** The client, or the next one in its place. */
+  /** Starts the first client or a replacement. */
   void startClient() {
     try {
       Path own = Files.createDirectories(directory.resolve("client-" + clients.size()));
@@ -110,7 +110,10 @@ final class TransactionalCopy implements AutoCloseable {
     return clients.get(clients.size() - 1);
   }
 
-  /** Waits until so many of so many parts are copied, which is not the end yet. */
+  /**
+   * Waits until the fraction {@code part / parts} of the records is copied. The client must still
+   * be running.
+   */
   void awaitPart(int part, int parts) {
     int share = records * part / parts;
     awaitClient(
@@ -118,28 +121,28 @@ final class TransactionalCopy implements AutoCloseable {
         () -> clients.stream().mapToInt(Client::copiedCount).max().orElse(0) >= share);
   }
 
-  /** Waits until the client is next at a step of a transaction, which its journal names. */
+  /** Waits until the client's journal next reports the given step of a transaction. */
   void awaitStep(String step) {
     Client client = last();
     long before = client.count(step);
-    awaitClient("the client is " + step, () -> client.count(step) > before);
+    awaitClient("the client to reach step " + step, () -> client.count(step) > before);
   }
 
   private void awaitClient(String what, Waiting.Condition condition) {
     ServerProcess process = last().process();
     Waiting.until(what, LIMIT, () -> !process.isAlive() || condition.holds());
-    assertTrue(process.isAlive(), () -> "ended early: " + process.output());
+    assertTrue(process.isAlive(), () -> "the client exited early: " + process.output());
   }
 
-  /** No code of the client runs from now on. */
+  /** Kills the client with SIGKILL, so that none of its cleanup code runs. */
   void killClient() {
     last().process().kill();
   }
 
   /**
-   * Another client takes over from one that stands still, and is not dead: when that goes on with
-   * what it was doing it must not get through with it. It learns that it may not, or waits for an
-   * answer that its library does not give it; the other goes on in any case.
+   * Pauses the client, starts a replacement, and resumes the first one, whose transaction must then
+   * fail. The first client either learns that it is fenced or hangs in its library; the replacement
+   * must make progress either way.
    */
   void supersedeClient() {
     Client stopped = last();
@@ -151,12 +154,12 @@ final class TransactionalCopy implements AutoCloseable {
     int copied = next.copiedCount();
     stopped.process().resume();
     awaitClient(
-        "the first client to be fenced, or the second to go on",
+        "the first client to be fenced, or the second to make progress",
         () -> stopped.count("again") > before || next.copiedCount() >= copied + FURTHER_RECORDS);
     stopped.process().kill();
   }
 
-  /** Waits for the end, and looks at the copy. */
+  /** Waits for the client to finish and verifies the copy. */
   void awaitEndAndCheck() {
     ServerProcess last = last().process();
     Waiting.until("all records copied", LIMIT, () -> !last.isAlive());

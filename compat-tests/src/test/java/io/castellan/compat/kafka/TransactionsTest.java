@@ -20,23 +20,32 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Consume, transform, produce in transactions, while the broker and the client are killed: every
- * record arrives exactly once, in order, for those who read what is committed.
+ * Runs a transactional consume-transform-produce loop while the broker and the client are killed.
+ * read_committed consumers must see every record exactly once and in order.
  */
 @ExtendWith(LeakCheck.class)
 class TransactionsTest {
-  /** Every fault at every step, or each fault once. */
+  /**
+   * The full matrix injects every fault at every step; the default build injects only the first
+   * three faults, once each.
+   */
   private static final int TURNS = Matrix.isFull() ? 12 : 3;
 
   private static final int RECORDS = 3_000;
 
-  /** Fewer transactions than all those records need, and more than clients begin anew. */
+  /**
+   * Lower than the number of transactions in the copy, and higher than the number of producer
+   * restarts.
+   */
   private static final int MANY = 50;
 
-  /** In the midst of a transaction's end, of its beginning, and between two. */
+  /**
+   * The points at which a fault is injected: while a transaction ends, while it sends, and between
+   * two transactions.
+   */
   private static final List<String> STEPS = List.of("ending", "sending", "copied");
 
-  /** So that a member that was killed is soon missed. */
+  /** A short session timeout, so that a killed member is detected quickly. */
   private static final List<String> SESSION =
       List.of("session.timeout.ms=3000", "heartbeat.interval.ms=500");
 
@@ -49,7 +58,7 @@ class TransactionsTest {
 
   private enum Fault {
     BOTH_KILLED,
-    /** Another client takes over from one that stands still. */
+    /** A new client takes over from a paused one. */
     CLIENT_SUPERSEDED,
     BROKER_KILLED,
     CLIENT_KILLED
@@ -64,25 +73,25 @@ class TransactionsTest {
   @TempDir Path directory;
 
   /**
-   * Who copies.
+   * The client under test.
    *
-   * @param release of the library for Java; null for librdkafka
-   * @param second whether the cluster has agreed on the second version of transactions (KIP-890)
+   * @param release the Java client's release, or null for librdkafka
+   * @param second whether the cluster has finalized transaction.version=2 (KIP-890)
    */
   record Client(@Nullable StockRelease release, boolean second) {
     Copier copier() throws Exception {
       return release == null ? Copier.librdkafka() : Copier.of(release);
     }
 
-    /** Whether each end of a transaction gives it another epoch. */
+    /** Returns whether every commit or abort bumps the producer epoch. */
     boolean isRaising() {
       return second && release != null && release.isAtLeast(4, 0);
     }
 
     /**
-     * What happens at a turn. Before KIP-447 a client could be told a group's offsets while a
-     * transaction was about to change them, and so must not share a group, not even with a client
-     * that has no say any more.
+     * Returns the fault to inject. Before KIP-447, a consumer could fetch offsets that a pending
+     * transaction was about to change, so such clients must not share a group even with a fenced
+     * client.
      */
     Fault fault(int turn) {
       Fault fault = FAULTS.get(turn % FAULTS.size());
@@ -108,7 +117,7 @@ class TransactionsTest {
 
   @ParameterizedTest
   @MethodSource("clients")
-  void copyExactlyOnceThroughKills(Client client) throws Exception {
+  void copiesExactlyOnceAcrossCrashes(Client client) throws Exception {
     Copier copier = client.copier();
     try (ServerProcess zooKeeper =
             CastellanProcess.zooKeeper(
@@ -153,7 +162,7 @@ class TransactionsTest {
     }
   }
 
-  /** Only who gets an epoch with each end comes so far. */
+  /** Returns the producer epoch, which is high only if every transaction bumped it. */
   private int epochOf(Clerk clerk) {
     String text =
         clerk.run(

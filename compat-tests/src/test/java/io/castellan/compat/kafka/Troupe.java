@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The members of a group, in a process for each release or library. */
+/** Runs the members of a consumer group, with one process for each client release or library. */
 final class Troupe implements AutoCloseable {
   private static final long END_LIMIT_SECONDS = 60;
 
@@ -27,7 +27,9 @@ final class Troupe implements AutoCloseable {
   private final List<AutoCloseable> processes = new ArrayList<>();
 
   /**
-   * @param directory where they keep their journals
+   * Creates the group without starting a member.
+   *
+   * @param directory the directory for the members' journals
    */
   Troupe(String bootstrap, String topic, String group, Path directory) {
     this.bootstrap = bootstrap;
@@ -36,7 +38,7 @@ final class Troupe implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Start {@code count} members of a Java release, in one process. */
+  /** Starts {@code count} members with the given Java client release in one process. */
   void join(StockRelease release, String name, int count, String... settings) {
     ToolRunner runner = ToolRunner.forLoad(release);
     processes.add(runner);
@@ -55,7 +57,7 @@ final class Troupe implements AutoCloseable {
             task -> new Thread(task, name).start()));
   }
 
-  /** Start a member of librdkafka, if the machine has it. */
+  /** Starts a librdkafka member. Returns false if the library is not installed. */
   boolean joinLibrdkafka(String name) throws Exception {
     String python =
         Programs.firstThatRuns("python3", "/usr/bin/python3", "-c", "import confluent_kafka")
@@ -82,17 +84,17 @@ final class Troupe implements AutoCloseable {
     return true;
   }
 
-  /** Those that have been started and not been waited for. */
+  /** Returns the names of the processes that have been started and not yet awaited. */
   Set<String> names() {
     return Set.copyOf(running.keySet());
   }
 
-  /** Whether all of them still run. */
+  /** Returns whether all processes are still running. */
   boolean isComplete() {
     return running.values().stream().noneMatch(CompletableFuture::isDone);
   }
 
-  /** What those said that have ended. */
+  /** Returns the error output of the processes that have exited. */
   String ended() {
     return String.join(
         "\n",
@@ -102,7 +104,7 @@ final class Troupe implements AutoCloseable {
             .toList());
   }
 
-  /** Wait until a process ends that was told to, in peace. */
+  /** Waits for a process that was signalled to stop, and asserts that it exits cleanly. */
   void awaitEnd(String name) {
     try {
       String complaint = running.remove(name).get(END_LIMIT_SECONDS, TimeUnit.SECONDS);
@@ -110,7 +112,7 @@ final class Troupe implements AutoCloseable {
         throw new AssertionError(complaint);
       }
     } catch (TimeoutException e) {
-      throw new AssertionError(name + " does not end", e);
+      throw new AssertionError(name + " did not exit", e);
     } catch (Exception e) {
       throw new AssertionError(name, e);
     }

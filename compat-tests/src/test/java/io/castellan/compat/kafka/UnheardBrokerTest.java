@@ -10,16 +10,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A network that fails one way: what a broker answers the others is lost, though it hears them, and
- * reaches them by itself. First this happens to the controller, then, where all is tested, to
- * another.
+ * Tests a one-way network failure in which a broker's responses to other brokers are dropped,
+ * although it still receives their requests and its own requests succeed. The controller is
+ * affected first and, in the full matrix, another broker next.
  */
 @ExtendWith(LeakCheck.class)
 class UnheardBrokerTest {
   private static final int PARTITIONS = 3;
 
   @Test
-  void losesNothingAndIsTakenBack(@TempDir Path directory) {
+  void losesNoRecordsAndRestoresIsrAfterResponsesAreDropped(@TempDir Path directory) {
     try (FragileCluster fragile = new FragileCluster(directory)) {
       MixedCluster cluster = fragile.cluster();
       cluster.createSpread("t", PARTITIONS);
@@ -29,7 +29,7 @@ class UnheardBrokerTest {
           records.awaitMore(100);
           fragile.toBroker(unheard).cutAnswers();
           cluster.awaitAloneInSync("t", unheard);
-          records.awaitMore(100); // of the partitions that others lead
+          records.awaitMore(100); // on the partitions that other brokers lead
           fragile.toBroker(unheard).mend();
           cluster.awaitInSync("t", FragileCluster.BROKERS, PARTITIONS);
         }

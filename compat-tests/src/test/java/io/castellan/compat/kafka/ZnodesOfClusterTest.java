@@ -31,11 +31,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tools that read ZooKeeper themselves, as CMAK, Burrow and EFAK do, find with our brokers what
- * they find with those of 3.9.2: the same znodes, and in them the same values under the same keys.
+ * Tests that tools that read ZooKeeper directly, such as CMAK, Burrow and EFAK, find the same
+ * znodes, keys and values with Castellan brokers as with Apache Kafka 3.9.2.
  *
- * <p>What those leave there stands in a file beside this class. With all of the matrix they are
- * asked whether that is so still; what they say lies in {@code target} then, under the same name.
+ * <p>The znodes of Apache Kafka are recorded in a resource file next to this class. The full matrix
+ * checks that recording against real brokers and writes their output to {@code target} under the
+ * same name.
  */
 @ExtendWith(LeakCheck.class)
 class ZnodesOfClusterTest {
@@ -49,18 +50,20 @@ class ZnodesOfClusterTest {
           "controlled.shutdown.retry.backoff.ms=500",
           "offsets.topic.num.partitions=1");
 
-  /** Lines that one has and the other has not, as they are meant to be, and why. */
+  /** Patterns for the lines that intentionally differ, each with the reason. */
   private static final Map<String, String> MEANT =
       Map.of(
-          "ours: /brokers/ids/\\d /features/.*",
-          "brokers of ours know each other by features, which stock ones pass over",
-          "(ours|stock): /brokers/topics/moved/partitions/0/state /leader_epoch = .*",
-          "who leads no more leaves the ISR in the same step, and one step later with stock",
-          "stock: /config/(brokers/0|changes/config_change_00000000(09|10|11)) .*",
-          "throttles are lifted after a move; what nobody has set is not written down as removed");
+          "castellan: /brokers/ids/\\d /features/.*",
+          "Castellan brokers identify each other by features that Apache brokers ignore",
+          "(castellan|apache): /brokers/topics/moved/partitions/0/state /leader_epoch = .*",
+          "Castellan removes the old leader from the ISR in the same step, Apache Kafka in the next"
+              + " one",
+          "apache: /config/(brokers/0|changes/config_change_00000000(09|10|11)) .*",
+          "when throttles are cleared after a reassignment, Castellan writes nothing for configs"
+              + " that were never set");
 
   @Test
-  void toolsFindWhatStockBrokersLeave(@TempDir Path directory) throws Exception {
+  void znodesMatchApacheKafkaRecording(@TempDir Path directory) throws Exception {
     List<String> differences = differences(recorded(), tree(directory, false));
     List<Pattern> meant = MEANT.keySet().stream().map(Pattern::compile).toList();
     assertEquals(
@@ -71,13 +74,13 @@ class ZnodesOfClusterTest {
     for (Pattern one : meant) {
       assertTrue(
           differences.stream().anyMatch(line -> one.matcher(line).matches()),
-          () -> "no difference any more: " + one);
+          () -> "this intended difference no longer occurs: " + one);
     }
   }
 
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
-  void stockBrokersLeaveWhatIsRecorded(@TempDir Path directory) throws Exception {
+  void recordingMatchesApacheKafka(@TempDir Path directory) throws Exception {
     List<String> stock = tree(directory, true);
     Files.write(Path.of("target", RECORD), stock);
     assertEquals(String.join("\n", recorded()), String.join("\n", stock));
@@ -93,8 +96,8 @@ class ZnodesOfClusterTest {
 
   private static List<String> differences(List<String> stock, List<String> ours) {
     return Stream.concat(
-            stock.stream().filter(line -> !ours.contains(line)).map(line -> "stock: " + line),
-            ours.stream().filter(line -> !stock.contains(line)).map(line -> "ours: " + line))
+            stock.stream().filter(line -> !ours.contains(line)).map(line -> "apache: " + line),
+            ours.stream().filter(line -> !stock.contains(line)).map(line -> "castellan: " + line))
         .toList();
   }
 
@@ -125,7 +128,7 @@ class ZnodesOfClusterTest {
     }
   }
 
-  /** All that leaves something in ZooKeeper and needs no authorizer. */
+  /** Performs every operation that writes to ZooKeeper and needs no authorizer. */
   private static void use(MixedCluster cluster, boolean stock) throws IOException {
     for (String topic : List.of("kept", "moved", "gone")) {
       cluster.run(
@@ -166,7 +169,7 @@ class ZnodesOfClusterTest {
     cluster.run(0, StockTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
     cluster.run(0, StockTool.TOPICS, "--delete --topic gone");
     Waiting.until(
-        "the topic to be gone",
+        "the topic to be deleted",
         LIMIT,
         () ->
             !ReplicaFiles.isThere(cluster.directory(0), "gone-0")
@@ -181,7 +184,7 @@ class ZnodesOfClusterTest {
         1, "moved", "Leader: 1 Replicas: 1 Isr: 1", "Leader: 0 Replicas: 0,1 Isr: 0,1");
   }
 
-  /** One partition leaves a broker, and another one comes to it. */
+  /** Reassigns one partition away from a broker and reorders the replicas of another. */
   private static void move(MixedCluster cluster) throws IOException {
     Path file = cluster.directory(0).resolve("plan.json");
     Files.writeString(
@@ -191,7 +194,7 @@ class ZnodesOfClusterTest {
             + "{\"topic\":\"moved\",\"partition\":1,\"replicas\":[0,1]}]}");
     cluster.run(0, StockTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
     Waiting.until(
-        "partitions to have moved",
+        "the reassignment to complete",
         LIMIT,
         () ->
             !cluster

@@ -1,10 +1,11 @@
 /**
- * Stock Kafka tools, clients and brokers against ours: what a user types and sees, and what is on
- * disk.
+ * Compatibility tests that run Apache Kafka's tools, clients and brokers against Castellan and
+ * compare the output and the files on disk.
  *
- * <p>As for ZooKeeper, a stock pair (ZooKeeper 3.9.6, Kafka 3.4.1: the last line with every API
- * that the tools of all five releases use) is asked the same in the same run; what operators do is
- * compared with 3.9.2, and what came later with 4.4.0.
+ * <p>As in the ZooKeeper tests, the reference is an Apache installation that gets the same requests
+ * in the same run. The default is ZooKeeper 3.9.6 with Kafka 3.4.1, the last release with every API
+ * that the tools of all five tested releases use. Admin operations are compared with Kafka 3.9.2,
+ * and newer features with 4.4.0.
  */
 @NullMarked
 package io.castellan.compat.kafka;
