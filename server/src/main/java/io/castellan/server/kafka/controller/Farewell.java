@@ -82,7 +82,7 @@ final class Farewell {
             desk.relieve(
                 member.brokerId(),
                 remaining ->
-                    onAnswer(
+                    onAttemptResult(
                         mine,
                         remaining == null ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
                         remaining == null ? 0 : remaining.size()));
@@ -106,7 +106,7 @@ final class Farewell {
           public void onAnswer(ControlledShutdown.Response answer) {
             ErrorCode error = ErrorCode.forCode(answer.errorCode());
             int remaining = answer.remainingPartitions().size();
-            lane.execute(() -> Farewell.this.onAnswer(mine, error, remaining));
+            lane.execute(() -> onAttemptResult(mine, error, remaining));
           }
 
           @Override
@@ -121,7 +121,7 @@ final class Farewell {
         });
   }
 
-  private void onAnswer(int mine, ErrorCode error, int remaining) {
+  private void onAttemptResult(int mine, ErrorCode error, int remaining) {
     if (!isOpen(mine)) {
       return; // This attempt has already timed out.
     }

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Who waits until the image shows something. Owned by the controller lane. */
+/**
+ * Callbacks that wait until the cluster image satisfies a condition. Owned by the controller lane.
+ */
 final class ImageWaiters {
   private final Lane lane;
   private final List<Waiter> waiters = new ArrayList<>();
@@ -21,12 +23,11 @@ final class ImageWaiters {
   }
 
   /**
-   * Wait.
+   * Waits for an image that satisfies the condition.
    *
-   * @param now the image now
-   * @param timeoutMs how long at most; 0 or less does not wait
-   * @param shown runs once: with the first image that shows what is wanted
-   * @param timedOut runs instead when that takes too long
+   * @param timeoutMs the maximum wait; 0 or less checks only the current image
+   * @param onSatisfied runs once, with the first matching image
+   * @param onTimeout runs instead if the timeout expires
    */
   void await(
       ClusterImage now,

@@ -8,10 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many replicas have to be in sync before a partition's leader acknowledges anything to
- * acks=all. Where the topic does not say, each broker goes by its own settings, and they differ
- * while they are being changed one by one: what this broker's file says, as the controller, means
- * nothing for the others.
+ * Resolves a partition's effective {@code min.insync.replicas} for the controller. Without a topic
+ * override, each broker applies its own config, and these differ during a rolling change. The
+ * controller's own config file therefore says nothing about the others.
  */
 final class LeastInSync {
   private static final String KEY = "min.insync.replicas";
@@ -19,9 +18,10 @@ final class LeastInSync {
   private LeastInSync() {}
 
   /**
-   * The smallest that any of these brokers may go by.
+   * Returns the smallest value that any of these brokers would apply.
    *
-   * @param replicas who may lead; with none of them nothing is relied on
+   * @param replicas the leader candidates; if there are none and the topic has no override, the
+   *     result is 1
    */
   static int of(ClusterImage image, String topic, List<BrokerImage> replicas) {
     Integer ofTopic = in(image.topicConfig(topic));
@@ -43,7 +43,7 @@ final class LeastInSync {
     try {
       return setting == null ? null : Integer.valueOf(setting.strip());
     } catch (NumberFormatException unusable) {
-      return null; // nobody goes by it
+      return null; // Brokers ignore an invalid value too.
     }
   }
 }

@@ -1,9 +1,4 @@
 package io.castellan.server.kafka.controller;
 
-/**
- * Which cluster a broker is in, and which broker it is.
- *
- * @param clusterId the cluster's id, as ZooKeeper has it
- * @param brokerId the broker's id
- */
+/** The cluster ID stored in ZooKeeper and this broker's ID. */
 public record MemberIdentity(String clusterId, int brokerId) {}

@@ -12,16 +12,16 @@ import io.castellan.server.kafka.znodes.ZnodeFormat;
 import java.util.List;
 
 /**
- * What a cluster member takes from its configuration.
+ * The config that a broker needs for its cluster membership.
  *
- * @param config all of it
- * @param format what the inter-broker protocol version says about znodes
- * @param jmxPort the port of the JMX agent; -1 for none
+ * @param config the full broker config
+ * @param format the znode format for the configured inter-broker protocol version
+ * @param jmxPort the port of the JMX agent, or -1 for none
  */
 public record MemberSettings(BrokerConfig config, ZnodeFormat format, int jmxPort) {
   private static final int MAX_ANSWER_BYTES = 100 * 1024 * 1024;
 
-  /** Takes them from a configuration. */
+  /** Derives the membership config from the broker config. */
   public static MemberSettings of(BrokerConfig config) {
     return new MemberSettings(
         config,
@@ -30,10 +30,10 @@ public record MemberSettings(BrokerConfig config, ZnodeFormat format, int jmxPor
   }
 
   /**
-   * What this broker says of itself in ZooKeeper.
+   * Returns the content of this broker's registration znode.
    *
-   * @param places where it can be reached
-   * @param mayLackRecords whether its logs may lack what they had when it last ran
+   * @param endpoints the advertised endpoints
+   * @param possibleDataLoss whether its logs may have lost records since the last run
    */
   BrokerZnode registration(List<BrokerEndpoint> places, long nowMs, boolean mayLackRecords) {
     return new BrokerZnode(
@@ -46,7 +46,7 @@ public record MemberSettings(BrokerConfig config, ZnodeFormat format, int jmxPor
         config.topicDefaults().minInsyncReplicas());
   }
 
-  /** How this broker speaks to the others as their controller. */
+  /** Returns the config for this broker's channels to other brokers while it is the controller. */
   Peers.Settings peers(int brokerId, int controllerEpoch) {
     return new Peers.Settings(
         brokerId,
@@ -57,7 +57,7 @@ public record MemberSettings(BrokerConfig config, ZnodeFormat format, int jmxPor
         link(brokerId));
   }
 
-  /** How this broker speaks to its controller, and as one. */
+  /** Returns the client config for connections to and from the controller. */
   LinkSettings link(int brokerId) {
     return new LinkSettings(
         Integer.toString(brokerId),
@@ -66,7 +66,7 @@ public record MemberSettings(BrokerConfig config, ZnodeFormat format, int jmxPor
         MAX_ANSWER_BYTES);
   }
 
-  /** What all brokers of the cluster understand. */
+  /** Returns the configured inter-broker protocol version. */
   InterBrokerVersion protocol() {
     return InterBrokerVersion.of(config.controller().interBrokerVersion());
   }

@@ -1,10 +1,9 @@
 package io.castellan.server.kafka.controller;
 
-/** The broker cannot join its cluster; the message is one line that says why. */
+/** Thrown when the broker cannot join its cluster. The message is a single line with the reason. */
 public final class MembershipException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** A failure with its text. */
   public MembershipException(String message) {
     super(message);
   }

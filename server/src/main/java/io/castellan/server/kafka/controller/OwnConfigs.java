@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the settings that stock keeps in KRaft alone, those of groups and of clients' metrics.
+ * Tracks group configs and client metrics configs, which Apache Kafka supports only in KRaft mode.
  * Owned by the controller lane.
  *
- * <p>They have no notification among those of stock's entities: a stock broker that meets a kind it
- * does not know in there gets stuck for good. Instead whoever changes one writes to their parent,
- * which is watched, and everything below it is read again.
+ * <p>They do not use the regular change notifications, because an unknown entity type there
+ * permanently blocks an Apache Kafka broker. Instead, a writer touches the type's parent znode,
+ * which is watched, and all of its children are read again.
  */
 final class OwnConfigs {
   private static final Logger log = LoggerFactory.getLogger(OwnConfigs.class);
@@ -31,12 +31,12 @@ final class OwnConfigs {
     this.publish = publish;
   }
 
-  /** Begin to follow, also in a new session. */
+  /** Sets the watches and loads the configs. Called again in each new session. */
   void start() {
     ConfigZnode.OWN_TYPES.forEach(this::follow);
   }
 
-  /** Whether a watch that has fired was ours. */
+  /** Handles a watch event and returns whether it was about these configs. */
   boolean onEvent(String path) {
     for (String type : ConfigZnode.OWN_TYPES) {
       if (path.equals(ConfigZnode.ROOT + "/" + type)) {
@@ -49,7 +49,7 @@ final class OwnConfigs {
 
   private void follow(String type) {
     String parent = ConfigZnode.ROOT + "/" + type;
-    znodes.exists( // which leaves a watch whether it is there or not
+    znodes.exists( // exists() sets a watch even if the znode is missing.
         parent,
         true,
         there -> {
@@ -84,7 +84,7 @@ final class OwnConfigs {
           delta.putEntityConfig(type + "/" + name, config);
         },
         () -> {
-          log.info("settings of {} are now {}", type, names);
+          log.info("Loaded {} configs for {}", type, names);
           publish.accept(delta);
         });
   }

@@ -18,22 +18,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's ephemeral registration: one per session. Owned by the controller lane.
+ * The broker's ephemeral registration znode, created once per session. Owned by the controller
+ * lane.
  *
- * <p>The node is created empty and written in the same multi, as stock brokers do, so that its data
- * version is 1 and the answer carries its czxid: the broker's epoch (KIP-380).
+ * <p>As in Apache Kafka, the znode is created empty and written in the same multi, so its data
+ * version is 1. Its czxid is the broker epoch (KIP-380).
  *
- * <p>A broker that was killed holds its id until its session expires. Stock ones that are started
- * in its place before that fail, and are started again and again until then; ours wait, once, for
- * as long as such a session can last.
+ * <p>A killed broker holds its ID until its session expires. An Apache Kafka broker fails to start
+ * until then. Castellan instead waits once for up to one session timeout.
  */
 final class Registration {
   private static final Logger log = LoggerFactory.getLogger(Registration.class);
 
-  /** How often is looked whether the id has become free. */
+  /** How often to check whether the broker ID has become free. */
   private static final int LOOK_MS = 250;
 
-  /** ZooKeeper ends sessions at the next of its ticks, which are this far apart by default. */
+  /** ZooKeeper's default tick time. Sessions expire on the next tick. */
   private static final int TICK_MS = 2_000;
 
   private final Znodes znodes;
@@ -45,15 +45,17 @@ final class Registration {
   private long waitsUntilMs = -1;
   private @Nullable Timer look;
 
-  /** Whether the node of this session is known to be there. */
+  /** Whether this session is known to own the znode. */
   private boolean registered;
 
-  /** Whether its contents have changed since they were last written. */
+  /** Whether the content has changed since it was last written. */
   private boolean outdated;
 
   /**
-   * @param contents what the node is to hold, made anew for each registration
-   * @param sessionTimeoutMs after which the session of a broker that was killed is taken to expire
+   * Creates the registration.
+   *
+   * @param contents supplies the znode's data for each write
+   * @param sessionTimeoutMs the assumed session timeout of a killed broker
    */
   Registration(
       Znodes znodes, int brokerId, Supplier<byte[]> contents, Lane lane, int sessionTimeoutMs) {
@@ -64,7 +66,10 @@ final class Registration {
     this.sessionTimeoutMs = sessionTimeoutMs;
   }
 
-  /** Have the controller ask a broker which of its replicas have their logs (KIP-112). */
+  /**
+   * Creates a log directory event, which makes the controller check which of the broker's replicas
+   * are online (KIP-112).
+   */
   static void reportDirectory(Znodes znodes, int brokerId) {
     znodes.create(
         LogDirEventZnode.PREFIX,
@@ -72,27 +77,29 @@ final class Registration {
         CreateMode.PERSISTENT_SEQUENTIAL,
         result -> {
           if (result.error() != KeeperError.OK) {
-            log.warn("state of log directories not reported reason={}", result.error());
+            log.warn(
+                "Failed to report a log directory event to the controller reason={}",
+                result.error());
           }
         });
   }
 
-  /** A session of this process has expired; a node that it left may be removed. */
+  /** Records an expired session of this process, whose leftover znode may be deleted. */
   void onExpired(long sessionId) {
     ownPastSessions.add(sessionId);
     registered = false;
   }
 
   /**
-   * Register.
+   * Registers the broker.
    *
-   * @param done takes the broker's epoch
-   * @param failed takes the one line that says why it cannot be; not called when the session
-   *     expires, after which the caller registers again
+   * @param done receives the broker epoch
+   * @param onFailure receives a one-line reason; not called on session expiry, after which the
+   *     caller registers again
    */
   void register(LongConsumer done, Consumer<String> failed) {
     if (look != null) {
-      look.cancel(); // the session in which it was to look has expired
+      look.cancel(); // This poll belongs to an expired session.
     }
     String path = BrokerZnode.path(brokerId);
     outdated = false;
@@ -106,14 +113,15 @@ final class Registration {
           if (result.isOk() || result.error() == KeeperError.NODE_EXISTS) {
             examine(done, failed);
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
-            failed.accept("zookeeper: cannot register " + path + " (" + result.error() + ")");
+            failed.accept(
+                "Cannot register the broker in ZooKeeper at " + path + " (" + result.error() + ")");
           }
         });
   }
 
   /**
-   * Write anew what the node of this session holds, as soon as it is known that it is ours: another
-   * broker's must not be written over.
+   * Rewrites the registration, but only once this session is known to own it, so that another
+   * broker's is never overwritten.
    */
   void revise() {
     if (!registered) {
@@ -124,7 +132,7 @@ final class Registration {
         BrokerZnode.path(brokerId),
         contents.get(),
         -1,
-        result -> log.info("broker registration revised outcome={}", result.error()));
+        result -> log.info("Updated the broker registration result={}", result.error()));
   }
 
   private void onRegistered() {
@@ -135,7 +143,7 @@ final class Registration {
     }
   }
 
-  /** The node is there: whose is it? */
+  /** Checks which session owns the existing znode. */
   private void examine(LongConsumer done, Consumer<String> failed) {
     String path = BrokerZnode.path(brokerId);
     znodes.exists(
@@ -147,11 +155,14 @@ final class Registration {
             return;
           }
           if (!result.isOk()) {
-            return; // expired
+            return; // The session expired.
           }
           long owner = result.get().stat().ephemeralOwner();
           if (owner == znodes.sessionId()) {
-            log.info("broker registered path={} epoch={}", path, result.get().stat().czxid());
+            log.info(
+                "Registered broker in ZooKeeper path={} epoch={}",
+                path,
+                result.get().stat().czxid());
             onRegistered();
             done.accept(result.get().stat().czxid());
           } else if (ownPastSessions.contains(owner)) {
@@ -160,13 +171,13 @@ final class Registration {
             look = lane.schedule(LOOK_MS, () -> examine(done, failed));
           } else {
             failed.accept(
-                "broker id "
+                "Cannot register broker ID "
                     + brokerId
                     + ": "
                     + path
                     + " is held by ZooKeeper session 0x"
                     + Long.toHexString(owner)
-                    + " (expected: no other broker with this id)");
+                    + ". Stop the other broker with this ID, or set a different broker.id");
           }
         });
   }
@@ -176,8 +187,8 @@ final class Registration {
     if (waitsUntilMs < 0) {
       waitsUntilMs = nowMs + sessionTimeoutMs + TICK_MS;
       log.warn(
-          "broker waits for its id, as one that was killed holds it until its session expires"
-              + " id={} session=0x{} mostMs={}",
+          "Broker ID is already registered, possibly by a killed process; waiting for that"
+              + " ZooKeeper session to expire id={} session=0x{} maxWaitMs={}",
           brokerId,
           Long.toHexString(owner),
           sessionTimeoutMs + TICK_MS);

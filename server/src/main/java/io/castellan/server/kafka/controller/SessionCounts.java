@@ -5,7 +5,10 @@ import io.castellan.server.zkclient.SessionListener;
 import io.castellan.zk.protocol.EventType;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How the broker's session in ZooKeeper fares. Counted by the controller lane, read by any. */
+/**
+ * Statistics of the broker's ZooKeeper session. Updated on the controller lane and readable from
+ * any thread.
+ */
 public final class SessionCounts {
   private final LongAdder connects = new LongAdder();
   private final LongAdder disconnects = new LongAdder();
@@ -13,7 +16,7 @@ public final class SessionCounts {
   private final LongAdder refusals = new LongAdder();
   private volatile String state = "CONNECTING";
 
-  /** Counts what a listener is told. */
+  /** Returns a listener that counts events and forwards them. */
   SessionListener of(SessionListener listener) {
     return new SessionListener() {
       @Override
@@ -33,7 +36,7 @@ public final class SessionCounts {
       @Override
       public void onExpired() {
         expiries.increment();
-        state = "CONNECTING"; // for a new session
+        state = "CONNECTING"; // A new session is being established.
         listener.onExpired();
       }
 
@@ -51,27 +54,25 @@ public final class SessionCounts {
     };
   }
 
-  /** What stock calls the state that it is in. */
+  /** Returns the session state under Apache Kafka's name for it. */
   public String state() {
     return state;
   }
 
-  /** How often there was a connection, for the first time or again. */
+  /** Returns the number of connects, including reconnects. */
   public long connects() {
     return connects.sum();
   }
 
-  /** How often it broke. */
   public long disconnects() {
     return disconnects.sum();
   }
 
-  /** How often it was too late for another, so that the broker had to register anew. */
+  /** Returns the number of session expirations, each of which made the broker register again. */
   public long expiries() {
     return expiries.sum();
   }
 
-  /** How often the server refused an identity. */
   public long refusals() {
     return refusals.sum();
   }

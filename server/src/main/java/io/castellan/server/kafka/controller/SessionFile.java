@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the key of the session in ZooKeeper, so that after a kill the next process can end that
- * session and register at once. Derived: without it, which is told of in the log, the next process
- * waits until the session has expired. So the broker goes on if the file's disk has failed or is
- * full, as it does for the logs of its other disks.
+ * Stores the ZooKeeper session's key, so that after a kill the next process can close that session
+ * and register immediately. The file is derived state: without it, the next process waits for the
+ * session to expire. I/O errors are therefore only logged, and the broker keeps running on a failed
+ * or full disk.
  */
 final class SessionFile {
   private static final Logger log = LoggerFactory.getLogger(SessionFile.class);
@@ -20,19 +20,24 @@ final class SessionFile {
   private final @Nullable Checkpoint file;
 
   /**
-   * @param path null to keep it nowhere
+   * Creates the store.
+   *
+   * @param path the file, or null to store nothing
    */
   SessionFile(@Nullable Path path) {
     this.file = path == null ? null : new Checkpoint(path);
   }
 
-  /** The session that was not ended; null when there is none. */
+  /** Returns the key of a session that was not closed, or null. */
   @Nullable SessionKey read() {
     try {
       String line = file == null ? null : file.read();
       return line == null ? null : SessionKey.fromLine(line);
     } catch (StorageException unreadable) {
-      log.warn("key of the last session unknown reason={}", unreadable.getMessage());
+      log.warn(
+          "Cannot read the previous ZooKeeper session's key; registration may wait for that session"
+              + " to expire reason={}",
+          unreadable.getMessage());
       return null;
     }
   }
@@ -41,7 +46,7 @@ final class SessionFile {
     write(session.toLine());
   }
 
-  /** The session has been ended. */
+  /** Clears the key after the session has been closed. */
   void clear() {
     write("");
   }
@@ -52,7 +57,10 @@ final class SessionFile {
         file.write(text);
       }
     } catch (StorageException failed) {
-      log.warn("key of the session not kept reason={}", failed.getMessage());
+      log.warn(
+          "Cannot store the ZooKeeper session key; a restart after a kill will wait for the session"
+              + " to expire reason={}",
+          failed.getMessage());
     }
   }
 }

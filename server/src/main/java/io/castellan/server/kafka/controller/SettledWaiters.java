@@ -8,18 +8,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who waits until no write of some partition is on its way any more, or until the controller ends.
- * Owned by the controller lane.
+ * Callbacks that wait until a partition has no ZooKeeper write in flight, or until the controller
+ * resigns. Owned by the controller lane.
  */
 final class SettledWaiters {
   private final Map<TopicPartition, List<Runnable>> waiting = new HashMap<>();
 
-  /** Run something when a partition has settled. */
+  /** Runs a callback when the partition's pending write completes. */
   void await(TopicPartition partition, Runnable then) {
     waiting.computeIfAbsent(partition, p -> new ArrayList<>()).add(then);
   }
 
-  /** Run something when all of these have settled; at once when there are none. */
+  /**
+   * Runs a callback when the writes of all these partitions complete, or immediately if there are
+   * none.
+   */
   void awaitAll(Collection<TopicPartition> partitions, Runnable then) {
     if (partitions.isEmpty()) {
       then.run();
@@ -49,7 +52,7 @@ final class SettledWaiters {
     }
   }
 
-  /** The controller has ended: nothing settles any more. */
+  /** Runs all callbacks, because the controller has resigned and no more writes will complete. */
   void end() {
     while (!waiting.isEmpty()) {
       onSettled(List.copyOf(waiting.keySet()));

@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs what the controller is waiting for, with the remedy: when that changes, and every few
- * minutes while it lasts. Owned by the controller lane.
+ * Logs the operations that the controller cannot finish, with a remedy. Logs when they change and
+ * every few minutes while they last. Owned by the controller lane.
  */
 final class StallReporter {
-  /** How often {@link #report} is to be called. */
+  /** The interval at which {@link #report} should be called. */
   static final long CHECK_MS = 5_000;
 
   static final long REPEAT_MS = 300_000;
@@ -43,7 +43,8 @@ final class StallReporter {
     }
     if (stalls.size() > MAX_LINES) {
       log.warn(
-          "More partitions wait for other brokers; see kafka-topics.sh --describe --unavailable-partitions groups={}",
+          "More partitions wait for other brokers; see kafka-topics.sh --describe"
+              + " --unavailable-partitions groups={}",
           stalls.size() - MAX_LINES);
     }
   }
@@ -51,11 +52,17 @@ final class StallReporter {
   private static String describe(Stall.Kind kind) {
     return switch (kind) {
       case NO_LEADER ->
-          "Partitions have no leader, because their in-sync replicas are on brokers that are down or whose logs are offline. Start those brokers; one that lost its data needs its old broker.id. If another replica is online, kafka-leader-election.sh --election-type unclean elects it and may lose records";
+          "Partitions have no leader, because their in-sync replicas are on brokers that are down"
+              + " or whose logs are offline. Start those brokers; one that lost its data needs its"
+              + " old broker.id. If another replica is online, kafka-leader-election.sh"
+              + " --election-type unclean elects it and may lose records";
       case REASSIGNMENT ->
-          "Reassignment is waiting for brokers that are down or whose logs are offline. Start them, or cancel it with kafka-reassign-partitions.sh --cancel";
+          "Reassignment is waiting for brokers that are down or whose logs are offline. Start them,"
+              + " or cancel it with kafka-reassign-partitions.sh --cancel";
       case DELETION ->
-          "Topic deletion is waiting for a broker that is down or whose logs are offline, and the name cannot be reused until then. Start it, or start an empty broker with that broker.id";
+          "Topic deletion is waiting for a broker that is down or whose logs are offline, and the"
+              + " name cannot be reused until then. Start it, or start an empty broker with that"
+              + " broker.id";
     };
   }
 }

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What a broker does in ZooKeeper before it opens its logs: makes the tree, and learns which
- * cluster it is in and which broker it is. Owned by the controller lane.
+ * Runs the ZooKeeper steps that precede opening the logs: creates the top-level znodes and resolves
+ * the cluster ID and broker ID. Owned by the controller lane.
  */
 final class StartSequence {
   private static final byte[] NO_DATA = {};
@@ -26,8 +26,10 @@ final class StartSequence {
   private final Consumer<String> failed;
 
   /**
-   * @param newId gives the id of a new cluster
-   * @param failed takes the one line that says why the broker cannot start
+   * Creates the initializer.
+   *
+   * @param clusterIdGenerator generates the ID of a new cluster
+   * @param onFailure receives a one-line reason why the broker cannot start
    */
   StartSequence(
       Znodes znodes, Supplier<Uuid> newId, BrokerIdentity configured, Consumer<String> failed) {
@@ -38,10 +40,10 @@ final class StartSequence {
   }
 
   /**
-   * Go through it.
+   * Runs all steps.
    *
-   * @param storedBrokerId what meta.properties says
-   * @param done takes the cluster's id and the broker's
+   * @param storedBrokerId the broker ID in meta.properties
+   * @param done receives the cluster ID and the broker ID
    */
   void run(OptionalInt storedBrokerId, BiConsumer<String, Integer> done) {
     znodes.createChroot(
@@ -112,7 +114,7 @@ final class StartSequence {
                 data,
                 CreateMode.PERSISTENT,
                 result -> {
-                  // Another broker may have been first: what stands there counts.
+                  // Another broker may have created it first, so read back the stored ID.
                   if (result.isOk() || result.error() == KeeperError.NODE_EXISTS) {
                     findClusterId(done);
                   } else {
@@ -142,6 +144,6 @@ final class StartSequence {
   }
 
   private void fail(String what, KeeperError error) {
-    failed.accept("zookeeper: cannot " + what + " (" + error + ")");
+    failed.accept("Cannot " + what + " in ZooKeeper (" + error + ")");
   }
 }

@@ -22,28 +22,33 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out what a controller wants written, and tells it what came of it. Owned by its lane. */
+/**
+ * Executes the controller's ZooKeeper writes and reports their results. Owned by the controller
+ * lane.
+ */
 final class StateWriter {
   private static final Logger log = LoggerFactory.getLogger(StateWriter.class);
 
-  /** How many partitions go into one multi, so that it stays far below a frame's limit. */
+  /**
+   * The number of partitions per multi, which keeps it far below ZooKeeper's request size limit.
+   */
   private static final int PARTITIONS_PER_MULTI = 500;
 
-  /** Told of the outcomes. */
+  /** Receives the results of the writes. */
   interface Outcomes {
-    /** States stand as they were asked for, in these versions. */
+    /** Called with the new versions of successfully written states. */
     void onStatesWritten(Map<TopicPartition, Integer> versions);
 
-    /** Another state stands there, or none can. */
+    /** Called when a state write failed because the znode differs from what was expected. */
     void onStateConflict(TopicPartition topicPartition);
 
-    /** An assignment was written; -1 when another stands there. */
+    /** Called with the new version of a written assignment, or -1 on a conflict. */
     void onTopicWritten(String topic, int version);
 
-    /** An assignment is longer than ZooKeeper takes. */
+    /** Called when an assignment exceeds ZooKeeper's size limit. */
     void onTopicTooLong(String topic);
 
-    /** A topic's znodes are gone. */
+    /** Called when a topic's znodes have been deleted. */
     void onTopicDeleted(String topic);
   }
 
@@ -59,7 +64,7 @@ final class StateWriter {
     this.outcomes = outcomes;
   }
 
-  /** Carry out all, without waiting for one before the next. */
+  /** Starts all writes without waiting for each other. */
   void write(List<ControllerWrite> writes) {
     List<ControllerWrite.SetState> states = new ArrayList<>();
     for (ControllerWrite write : writes) {
@@ -99,7 +104,7 @@ final class StateWriter {
           List.of(new ZkWrite.SetNode(ReassignmentZnode.PATH, data, -1)),
           result -> {
             if (!result.isOk() && result.error() != KeeperError.NO_NODE) {
-              log.warn("{} not written error={}", ReassignmentZnode.PATH, result.error());
+              log.warn("Failed to write {} error={}", ReassignmentZnode.PATH, result.error());
             }
           });
     }
@@ -121,13 +126,16 @@ final class StateWriter {
         });
   }
 
-  /** Thousands of partitions have a handful of states between them. */
+  /**
+   * Returns an encoder that caches its results, because thousands of partitions share a few
+   * distinct states.
+   */
   private Function<PartitionStateZnode, byte[]> contents() {
     Map<PartitionStateZnode, byte[]> written = new HashMap<>();
     return state -> written.computeIfAbsent(state, one -> one.write(format));
   }
 
-  /** All at once first, and one by one where another state stands in the place of any. */
+  /** Writes the states in one multi, and retries them individually if it fails. */
   private void setStates(List<ControllerWrite.SetState> sets) {
     Function<PartitionStateZnode, byte[]> contents = contents();
     List<ZkWrite> writes = new ArrayList<>(sets.size());
@@ -150,7 +158,7 @@ final class StateWriter {
             }
             outcomes.onStatesWritten(versions);
           } else if (result.error() == KeeperError.SESSION_EXPIRED) {
-            return; // another controller goes on
+            return; // The next controller takes over.
           } else if (sets.size() > 1) {
             sets.forEach(set -> setStates(List.of(set)));
           } else {
@@ -160,12 +168,12 @@ final class StateWriter {
   }
 
   /**
-   * All at once first, as nothing of a new partition is there; one by one where something is after
-   * all: what an earlier controller began, or what our own multi made when its answer was lost.
+   * Creates the states in batches. A failed batch is retried per partition, because a previous
+   * controller or a retried multi may have created some of the znodes.
    */
   private void createStates(ControllerWrite.CreateStates create) {
     List<Map.Entry<Integer, PartitionStateZnode>> all = new ArrayList<>(create.states().entrySet());
-    // The parent of all partitions comes with the first of them.
+    // The partitions znode is created together with partition 0.
     boolean withParent = create.states().containsKey(0);
     Function<PartitionStateZnode, byte[]> contents = contents();
     for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
@@ -213,7 +221,7 @@ final class StateWriter {
                             outcomes.onStateConflict(topicPartition);
                           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
                             log.warn(
-                                "partition state not created partition={} error={}",
+                                "Failed to create the partition state znode partition={} error={}",
                                 topicPartition,
                                 result.error());
                           }
@@ -225,12 +233,12 @@ final class StateWriter {
         List.of(persistent(path)),
         result -> {
           if (result.error() != KeeperError.SESSION_EXPIRED) {
-            done.run(); // there, or its child's creation will say what is wrong
+            done.run(); // Any real error shows up when the child is created.
           }
         });
   }
 
-  /** Its partitions many at a time, then one by one what is left, or was not as it should be. */
+  /** Deletes the partitions in batches, then whatever is left of the topic one znode at a time. */
   private void deleteTopic(ControllerWrite.DeleteTopic delete) {
     String topic = delete.topic();
     List<Integer> all = List.copyOf(delete.partitions());
@@ -291,9 +299,9 @@ final class StateWriter {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             done.run();
           } else if (result.error() == KeeperError.NOT_EMPTY) {
-            deleteTree(path, done); // something was added below it in between
+            deleteTree(path, done); // A child was added in the meantime.
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
-            log.error("znode not deleted path={} error={}", path, result.error());
+            log.error("Failed to delete znode path={} error={}", path, result.error());
           }
         });
   }

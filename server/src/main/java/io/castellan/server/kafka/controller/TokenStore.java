@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's delegation tokens: reads them all, follows their changes, and writes some. Owned by
- * the controller lane; {@link #tokens}, {@link #put} and {@link #remove} are for any thread.
+ * Loads the cluster's delegation tokens from ZooKeeper, tracks changes and writes updates. Owned by
+ * the controller lane; {@link #tokens()}, {@link #put} and {@link #remove} are thread-safe.
  *
- * <p>As with access rules, who changes a token writes it first and a notice after.
+ * <p>As with ACLs, a writer updates the token's znode and then creates a change notification.
  */
 public final class TokenStore {
   private static final Logger log = LoggerFactory.getLogger(TokenStore.class);
 
-  /** How long a notice is kept, so that no broker misses it. */
+  /** How long a change notification is kept so that every broker sees it. */
   private static final long KEEP_MS = TimeUnit.MINUTES.toMillis(15);
 
   private final Znodes znodes;
@@ -49,17 +49,19 @@ public final class TokenStore {
     this.wallClockMs = wallClockMs;
   }
 
-  /** All tokens by their ids, as far as they are known by now. */
+  /** Returns the currently known tokens by ID. */
   public Map<String, DelegationToken> tokens() {
     return tokens;
   }
 
-  /** A name that no token has. */
+  /** Returns a new random token ID. */
   public static String newId() {
     return Uuids.next().toString();
   }
 
-  /** Follow the tokens from now on; completes when all are known. */
+  /**
+   * Loads the tokens and starts tracking changes. The future completes when all tokens are loaded.
+   */
   public CompletableFuture<Void> follow() {
     CompletableFuture<Void> known = new CompletableFuture<>();
     lane.execute(
@@ -70,14 +72,14 @@ public final class TokenStore {
     return known;
   }
 
-  /** A new session has begun, without the watches of the last. */
+  /** Reloads after a session expiry, which drops all watches. */
   void onExpired() {
     if (following) {
       start(() -> {});
     }
   }
 
-  /** Make the tree where it is missing, follow the notices, and read everything. */
+  /** Creates missing parent znodes, watches the notifications and loads all tokens. */
   private void start(Runnable done) {
     znodes.createAll(
         TokenZnode.parents(),
@@ -85,7 +87,7 @@ public final class TokenStore {
             reader.names(
                 TokenZnode.CHANGES,
                 notices -> {
-                  // Of what stands there now nothing is news, for everything is read after it.
+                  // Skip the existing notifications, because a full load follows.
                   notices.forEach(name -> lastSequence = Math.max(lastSequence, sequence(name)));
                   readAll(done);
                 }));
@@ -97,8 +99,9 @@ public final class TokenStore {
         false,
         result -> {
           if (!result.isOk()) {
-            if (result.error() != KeeperError.SESSION_EXPIRED) { // else the next session reads them
-              log.error("delegation tokens not read error={}", result.error());
+            if (result.error() != KeeperError.SESSION_EXPIRED) {
+              // After an expiry, the next session loads them.
+              log.error("Failed to load delegation tokens from ZooKeeper error={}", result.error());
             }
             done.run();
             return;
@@ -121,7 +124,10 @@ public final class TokenStore {
             try {
               take(TokenZnode.read(path, result.get().data()));
             } catch (ZnodeFormatException e) {
-              log.error("{}: nobody can log in with this token", e.getMessage());
+              log.error(
+                  "Cannot parse a delegation token znode, so the token cannot be used to"
+                      + " authenticate: {}",
+                  e.getMessage());
               forget(id);
             }
           } else if (result.error() == KeeperError.NO_NODE) {
@@ -143,7 +149,7 @@ public final class TokenStore {
     tokens = Map.copyOf(now);
   }
 
-  /** Whether an event was about tokens; then it is taken care of. */
+  /** Handles a watch event and returns whether it was about tokens. */
   boolean onEvent(String path) {
     if (!path.equals(TokenZnode.CHANGES)) {
       return false;
@@ -190,7 +196,7 @@ public final class TokenStore {
     }
   }
 
-  /** The number of a notice; -1 when its name has none. */
+  /** Returns the sequence number of a notification, or -1 if its name has none. */
   private static long sequence(String name) {
     try {
       return Long.parseLong(name.substring(name.lastIndexOf('_') + 1));
@@ -200,9 +206,9 @@ public final class TokenStore {
   }
 
   /**
-   * Write a token, new or changed, and let every broker know.
+   * Creates or updates a token and notifies all brokers.
    *
-   * @param done takes {@code NONE}, or why it was not written
+   * @param done receives {@code NONE} or the error
    */
   public void put(DelegationToken token, Consumer<ErrorCode> done) {
     String path = TokenZnode.path(token.id());
@@ -213,9 +219,9 @@ public final class TokenStore {
   }
 
   /**
-   * End a token, and let every broker know.
+   * Deletes a token and notifies all brokers.
    *
-   * @param done takes {@code NONE}, or why it is still there
+   * @param done receives {@code NONE} or the error
    */
   public void remove(String id, Consumer<ErrorCode> done) {
     lane.execute(

@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes into ZooKeeper what admin requests wish for; the controller notices and carries it out.
- * May be called from any thread; callbacks run on the controller lane.
+ * Writes topic admin requests to ZooKeeper, where the controller picks them up. Thread-safe;
+ * callbacks run on the controller lane.
  *
- * <p>These writes are not fenced: any broker and any tool may make them, as tools always could.
+ * <p>These writes are not fenced, because any broker or tool may make them.
  */
 public final class TopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(TopicAdmin.class);
@@ -44,14 +44,14 @@ public final class TopicAdmin {
     this.format = format;
   }
 
-  /** The partitions that a broker has a replica of, as ZooKeeper has them now. */
+  /** Reads from ZooKeeper the partitions that have a replica on the broker. */
   public CompletableFuture<Set<TopicPartition>> assignedTo(int brokerId) {
     CompletableFuture<Set<TopicPartition>> found = new CompletableFuture<>();
     names(topics -> assignedTo(brokerId, topics, found::complete), found::completeExceptionally);
     return found;
   }
 
-  /** Whether there is any topic, as ZooKeeper has it now. */
+  /** Reads from ZooKeeper whether any topic exists. */
   public CompletableFuture<Boolean> hasTopics() {
     CompletableFuture<Boolean> found = new CompletableFuture<>();
     names(topics -> found.complete(!topics.isEmpty()), found::completeExceptionally);
@@ -70,7 +70,7 @@ public final class TopicAdmin {
                   } else {
                     failed.accept(
                         new MembershipException(
-                            "zookeeper: cannot list topics (" + topics.error() + ")"));
+                            "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
                   }
                 }));
   }
@@ -102,10 +102,11 @@ public final class TopicAdmin {
   }
 
   /**
-   * Create a topic: its settings first, then its assignment, which makes it exist.
+   * Creates a topic. Its config is written before its assignment, which is what makes the topic
+   * exist.
    *
-   * @param replicas broker ids by partition
-   * @param done takes {@code NONE}, {@code TOPIC_ALREADY_EXISTS} or {@code REQUEST_TIMED_OUT}
+   * @param replicas the replica assignment by partition
+   * @param done receives {@code NONE}, {@code TOPIC_ALREADY_EXISTS} or the error of a failed write
    */
   public void createTopic(
       String topic,
@@ -125,7 +126,7 @@ public final class TopicAdmin {
         });
   }
 
-  /** The settings and the topic at once, as neither is there most often. */
+  /** Creates the config and the topic in one multi, for the common case that neither exists. */
   private void createTogether(
       String topic, TopicZnode znode, Map<String, String> config, Consumer<ErrorCode> done) {
     byte[] settings = ConfigZnode.write(config);
@@ -142,7 +143,7 @@ public final class TopicAdmin {
         });
   }
 
-  /** An existing topic's settings must not be touched: look before writing over any. */
+  /** Checks for the topic first, because an existing topic's config must not be overwritten. */
   private void createApart(
       String topic, TopicZnode znode, byte[] settings, Consumer<ErrorCode> done) {
     znodes.exists(
@@ -159,7 +160,7 @@ public final class TopicAdmin {
         });
   }
 
-  /** Settings are there without a topic: an earlier one's, or those that somebody prepared. */
+  /** Creates a topic whose config znode was left by an earlier topic or prepared in advance. */
   private void createOver(
       String topic, TopicZnode znode, byte[] settings, Consumer<ErrorCode> done) {
     znodes.put(
@@ -193,7 +194,10 @@ public final class TopicAdmin {
     }
   }
 
-  /** Ours after all, when the answer to the creation was lost and it was repeated. */
+  /**
+   * Checks whether the existing topic was created by this same request, retried after its response
+   * was lost.
+   */
   private void findOwn(String topic, TopicZnode znode, Consumer<ErrorCode> done) {
     znodes.read(
         TopicZnode.path(topic),
@@ -205,8 +209,9 @@ public final class TopicAdmin {
   }
 
   /**
-   * Whether a topic is being deleted: clients may not see it any more, but its name is not free
-   * yet. On the controller lane, as in what {@link ClusterMember#await} tests.
+   * Returns whether the topic is being deleted, so that it may be hidden while its name is still
+   * taken. Must be called on the controller lane, for example in a condition of {@link
+   * ClusterMember#await}.
    */
   public boolean isToBeDeleted(String topic) {
     ControllerDriver elected = member.driver();
@@ -214,8 +219,8 @@ public final class TopicAdmin {
   }
 
   /**
-   * Whether a topic that {@link #isToBeDeleted} is so for long: a broker that has replicas of it is
-   * down, or their disk is. On the controller lane.
+   * Returns whether the topic's deletion is waiting for an offline broker or log directory. Must be
+   * called on the controller lane.
    */
   public boolean isDeletionHeldUp(String topic) {
     ControllerDriver elected = member.driver();
@@ -223,9 +228,9 @@ public final class TopicAdmin {
   }
 
   /**
-   * Wish that a topic be deleted; wishing twice is the same.
+   * Marks a topic for deletion. Idempotent.
    *
-   * @param done takes {@code NONE} or {@code REQUEST_TIMED_OUT}
+   * @param done receives {@code NONE} or the error of a failed write
    */
   public void requestDeletion(String topic, Consumer<ErrorCode> done) {
     lane.execute(
@@ -242,9 +247,9 @@ public final class TopicAdmin {
   }
 
   /**
-   * Read the settings of some topics into the image.
+   * Loads the configs of these topics into the image.
    *
-   * @param then runs on the controller lane once they are there
+   * @param onLoaded runs on the controller lane afterwards
    */
   public void learnConfigs(Collection<String> topics, Runnable then) {
     lane.execute(
@@ -254,13 +259,13 @@ public final class TopicAdmin {
   }
 
   /**
-   * Add partitions to a topic.
+   * Adds partitions to a topic.
    *
-   * @param added broker ids by new partition
-   * @param done takes {@code NONE}, {@code UNKNOWN_TOPIC_OR_PARTITION}, {@code
-   *     REASSIGNMENT_IN_PROGRESS}, {@code INVALID_PARTITIONS} when one of them exists by now,
-   *     {@code REQUEST_TIMED_OUT}, or {@code UNKNOWN_SERVER_ERROR} when the topic's znode is
-   *     unreadable
+   * @param added the replicas of each new partition
+   * @param done receives {@code NONE}, {@code UNKNOWN_TOPIC_OR_PARTITION}, {@code
+   *     REASSIGNMENT_IN_PROGRESS}, {@code INVALID_PARTITIONS} if one of the partitions already
+   *     exists, {@code REQUEST_TIMED_OUT}, or {@code UNKNOWN_SERVER_ERROR} if the topic's znode
+   *     cannot be parsed
    */
   public void addPartitions(
       String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
@@ -284,7 +289,9 @@ public final class TopicAdmin {
           try {
             before = TopicZnode.read(topic, read.get().data());
           } catch (ZnodeFormatException e) {
-            log.error("{}: no partitions added", e.getMessage());
+            log.error(
+                "Cannot add partitions because the topic's znode cannot be parsed: {}",
+                e.getMessage());
             done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
             return;
           }

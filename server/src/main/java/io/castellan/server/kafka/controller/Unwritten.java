@@ -3,18 +3,18 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.zk.protocol.KeeperError;
 
-/** What clients are told when ZooKeeper has not made a write. */
+/** Maps the result of a ZooKeeper write to a Kafka error code. */
 final class Unwritten {
   private Unwritten() {}
 
-  /** The error for a client; {@code NONE} for a write that was made. */
+  /** Returns the error code for the client, which is {@code NONE} for a successful write. */
   static ErrorCode error(KeeperError outcome) {
     return switch (outcome) {
       case OK -> ErrorCode.NONE;
       case NO_AUTH -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-      // Longer than a znode can be: no client repeats what it is told this of.
+      // The data exceeds the znode size limit. Clients do not retry this error.
       case MARSHALLING_ERROR -> ErrorCode.POLICY_VIOLATION;
-      // The session went meanwhile: whether it was made is not known, and asking again helps.
+      // Typically the session was lost. The outcome is unknown and a retry may succeed.
       default -> ErrorCode.REQUEST_TIMED_OUT;
     };
   }

@@ -3,16 +3,19 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.Uuid;
 import java.security.SecureRandom;
 
-/** Makes ids for clusters and topics. Any thread. */
+/** Generates random IDs for clusters and topics. Thread-safe. */
 final class Uuids {
-  /** KIP-516: stands for KRaft's metadata topic, and is given to no other. */
+  /** Reserved for the KRaft metadata topic (KIP-516). */
   private static final Uuid METADATA_TOPIC_ID = new Uuid(0, 1);
 
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private Uuids() {}
 
-  /** A new id that is none of the reserved ones and does not look like an option to tools. */
+  /**
+   * Returns a new ID that is not reserved and does not start with a dash, which tools would parse
+   * as an option.
+   */
   static Uuid next() {
     while (true) {
       Uuid uuid =

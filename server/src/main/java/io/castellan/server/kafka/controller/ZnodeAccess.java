@@ -6,16 +6,16 @@ import io.castellan.zk.protocol.data.Id;
 import java.util.List;
 
 /**
- * Whom the broker's znodes are open to.
+ * Chooses the ZooKeeper ACLs of the znodes that the broker creates.
  *
- * @param secured whether only who has logged in as the brokers do may change them ({@code
- *     zookeeper.set.acl}); passwords nobody else may even read
+ * @param secured the value of {@code zookeeper.set.acl}; if true, only the brokers' identity may
+ *     write, and only it may read znodes with credentials
  */
 record ZnodeAccess(boolean secured) {
   private static final List<String> SENSITIVE =
       List.of("/config/users", "/config/brokers", "/delegation_token/tokens");
 
-  /** Where consumers of 0.8 keep their offsets themselves. */
+  /** Stays open because Kafka 0.8 consumers write their offsets here. */
   private static final String OPEN = "/consumers";
 
   private static final List<Acl> READABLE =

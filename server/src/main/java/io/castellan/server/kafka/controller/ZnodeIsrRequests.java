@@ -19,13 +19,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Leaders write the ISR into the partition's state themselves, and tell the controller afterwards,
- * as brokers before 2.7 do; every controller understands it. Owned by the controller lane.
+ * Writes ISR changes directly to the partition state znode and notifies the controller afterwards,
+ * as brokers before 2.7 do. Every controller version supports this. Owned by the controller lane.
  */
 final class ZnodeIsrRequests implements IsrRequests {
   private static final int TIMEOUT_MS = 10_000;
 
-  /** How long changes are gathered before the controller is told of them. */
+  /** How long changes are batched before the controller is notified. */
   private static final int NOTICE_MS = 1000;
 
   private static final String NOTICE = PartitionListZnode.ISR_CHANGE_PARENT + "/isr_change_";
@@ -46,7 +46,7 @@ final class ZnodeIsrRequests implements IsrRequests {
       TopicPartition topicPartition, Uuid topicId, IsrChange change, Consumer<IsrAnswer> whenDone) {
     lane.execute(
         () -> {
-          // What an expired session leaves open is never answered.
+          // Time out, because an operation of an expired session may never complete.
           AtomicBoolean answered = new AtomicBoolean();
           Timer limit =
               lane.schedule(TIMEOUT_MS, () -> answer(answered, whenDone, new IsrAnswer.Lost()));
@@ -88,7 +88,8 @@ final class ZnodeIsrRequests implements IsrRequests {
           if (state.leaderEpoch() != change.leaderEpoch()) {
             whenDone.accept(new IsrAnswer.Refused(ErrorCode.FENCED_LEADER_EPOCH));
           } else if (state.isr().equals(change.isr())) {
-            announce(topicPartition); // written by an attempt whose answer was lost
+            // An earlier attempt wrote it, but its response was lost.
+            announce(topicPartition);
             whenDone.accept(written(state, version));
           } else if (version != change.partitionEpoch()) {
             whenDone.accept(new IsrAnswer.Refused(ErrorCode.INVALID_UPDATE_VERSION));

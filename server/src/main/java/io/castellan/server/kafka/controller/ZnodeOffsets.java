@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Offsets in the znodes below {@code /consumers}. Works on the controller lane. */
+/** Stores consumer offsets in the znodes under {@code /consumers}. Runs on the controller lane. */
 final class ZnodeOffsets implements ZooKeeperOffsets {
   private static final Logger log = LoggerFactory.getLogger(ZnodeOffsets.class);
   private static final byte[] NOTHING = {};
@@ -52,7 +52,10 @@ final class ZnodeOffsets implements ZooKeeperOffsets {
         });
   }
 
-  /** Somebody else may make them meanwhile, and even the node itself. */
+  /**
+   * Creates the parents and then the znode, any of which may be created concurrently by another
+   * client.
+   */
   private void createParents(
       String path, byte[] data, List<String> parents, int next, Consumer<ErrorCode> done) {
     boolean leaf = next == parents.size();
@@ -74,7 +77,7 @@ final class ZnodeOffsets implements ZooKeeperOffsets {
 
   private static void finish(String path, KeeperError error, Consumer<ErrorCode> done) {
     if (error != KeeperError.OK) {
-      log.warn("offset not kept path={} error={}", path, error);
+      log.warn("Failed to commit offset to ZooKeeper path={} error={}", path, error);
     }
     done.accept(error == KeeperError.OK ? ErrorCode.NONE : ErrorCode.UNKNOWN_SERVER_ERROR);
   }
@@ -93,7 +96,10 @@ final class ZnodeOffsets implements ZooKeeperOffsets {
                   } else if (read.isOk()) {
                     parse(path, read.get().data(), done);
                   } else {
-                    log.warn("offset not read path={} error={}", path, read.error());
+                    log.warn(
+                        "Failed to read offset from ZooKeeper path={} error={}",
+                        path,
+                        read.error());
                     done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, -1L);
                   }
                 }));
@@ -104,7 +110,7 @@ final class ZnodeOffsets implements ZooKeeperOffsets {
     try {
       offset = ConsumerOffsetZnode.read(path, data);
     } catch (ZnodeFormatException e) {
-      log.warn("{}", e.getMessage());
+      log.warn("Cannot parse an offset stored in ZooKeeper: {}", e.getMessage());
       done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, -1L);
       return;
     }

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands out blocks of producer ids, each once in the life of the cluster. May be called from any
- * thread.
+ * Allocates producer ID blocks from ZooKeeper. No block is issued twice in the life of the cluster.
+ * Thread-safe.
  */
 final class ZnodeProducerIds implements ProducerIdBlocks {
   private static final Logger log = LoggerFactory.getLogger(ZnodeProducerIds.class);
@@ -49,16 +49,18 @@ final class ZnodeProducerIds implements ProducerIdBlocks {
                 ProducerIdBlockZnode.next(
                     ProducerIdBlockZnode.read(read.get().data()), brokerId.getAsInt());
           } catch (ArithmeticException noneLeft) {
-            log.error("producer ids are used up");
+            log.error("Cannot allocate producer IDs because all have been used");
             done.accept(null);
             return;
           } catch (ZnodeFormatException e) {
-            log.error("{}: no producer ids", e.getMessage());
+            log.error(
+                "Cannot allocate producer IDs because the block znode cannot be parsed: {}",
+                e.getMessage());
             done.accept(null);
             return;
           }
-          // When the answer is lost the repetition finds a newer version: the block that we may
-          // have taken is given up, which wastes a thousand ids and hands none out twice.
+          // If the response is lost, the retry finds a newer version and allocates the next block.
+          // That wastes 1,000 IDs but never issues one twice.
           znodes.write(
               ProducerIdBlockZnode.PATH,
               block.write(),
@@ -76,7 +78,7 @@ final class ZnodeProducerIds implements ProducerIdBlocks {
   }
 
   private static void fail(KeeperError error, Consumer<@Nullable ProducerIdBlock> done) {
-    log.warn("no block of producer ids error={}", error);
+    log.warn("Failed to allocate a producer ID block from ZooKeeper error={}", error);
     done.accept(null);
   }
 }

@@ -25,21 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Operations on the broker's part of ZooKeeper, each repeated for as long as the connection breaks
- * under it. Owned by the controller lane, where the callbacks run.
+ * The broker's ZooKeeper operations, each retried on connection loss. Owned by the controller lane,
+ * where the callbacks run.
  */
 final class Znodes {
   private static final Logger log = LoggerFactory.getLogger(Znodes.class);
 
-  /** How many reads of a long list are asked for before the first has answered. */
+  /** The maximum number of operations that one iteration keeps in flight. */
   private static final int WINDOW = 512;
 
-  /** How many nodes are read with one request. */
+  /** The number of znodes per multi-read request. */
   private static final int READ_TOGETHER = 200;
 
   /**
-   * How many of those requests are under way: a session's answers come in order, and others wait
-   * for theirs behind thousands of nodes.
+   * Limits concurrent multi-reads, because a session's responses are ordered and other requests
+   * would wait behind thousands of znodes.
    */
   private static final int MOST_READS = 4;
 
@@ -47,7 +47,7 @@ final class Znodes {
   private final ZnodeAccess access;
   private boolean closed;
 
-  /** Whether the server may know how to read many nodes at once. */
+  /** Cleared once the server turns out not to support multi-read. */
   private boolean readsTogether = true;
 
   Znodes(ZkClient zk, ZnodeAccess access) {
@@ -55,7 +55,7 @@ final class Znodes {
     this.access = access;
   }
 
-  /** Repeat nothing any more. */
+  /** Stops retrying. */
   void close() {
     closed = true;
   }
@@ -84,7 +84,7 @@ final class Znodes {
     repeat(again -> zk.create(path, data, access.of(path), mode, again), done);
   }
 
-  /** Make what is missing of some persistent nodes, one after another: parents come first. */
+  /** Creates the missing persistent znodes in order. Parents must be listed first. */
   void createAll(List<String> paths, Runnable done) {
     if (paths.isEmpty()) {
       done.run();
@@ -106,11 +106,11 @@ final class Znodes {
   }
 
   /**
-   * Read many nodes, without watches.
+   * Reads many znodes without watches.
    *
-   * @param pathOf where each of them is
-   * @param each takes every outcome
-   * @param done runs after the last
+   * @param pathOf returns an item's path
+   * @param action receives each result
+   * @param done runs after the last result
    */
   <T> void readAll(
       Collection<T> all,
@@ -149,7 +149,8 @@ final class Znodes {
             }
             done.run();
           } else {
-            // A server before 3.6 closes the connection upon this, also under what came with it.
+            // A server before 3.6 closes the connection on a multi-read, which also fails other
+            // requests in flight.
             readsTogether &= results.error() != KeeperError.UNIMPLEMENTED;
             readApart(part, pathOf, each, done);
           }
@@ -178,7 +179,7 @@ final class Znodes {
     repeat(again -> zk.setData(path, data, version, again), done);
   }
 
-  /** Write a node whatever it holds, or make it; {@code done} takes how that went. */
+  /** Writes a znode unconditionally, creating it if it is missing. */
   void put(String path, byte[] data, Consumer<KeeperError> done) {
     write(
         path,
@@ -195,7 +196,7 @@ final class Znodes {
               CreateMode.PERSISTENT,
               created -> {
                 if (created.error() == KeeperError.NODE_EXISTS) {
-                  put(path, data, done); // somebody else has made it meanwhile
+                  put(path, data, done); // It was created concurrently.
                 } else {
                   done.accept(created.error());
                 }
@@ -225,21 +226,21 @@ final class Znodes {
   }
 
   /**
-   * Do something for each of many, a window of them at a time.
+   * Runs an asynchronous action for each item, with a bounded number in flight.
    *
-   * @param each must run its second argument once, when its work is done
-   * @param done runs when all are
+   * @param action must run its second argument exactly once, when it is finished
+   * @param done runs when all have finished
    */
   <T> void forEach(Iterable<T> all, BiConsumer<T, Runnable> each, Runnable done) {
     new Walk<>(all.iterator(), WINDOW, each, done).start();
   }
 
   /**
-   * Do several things at once: on a busy machine each answer that others wait for costs more than
-   * all the work.
+   * Runs asynchronous steps concurrently, because sequential round trips dominate the cost on a
+   * busy machine.
    *
-   * @param each must run its argument once, when its work is done
-   * @param done runs when all are
+   * @param action the steps, each of which must run its argument exactly once, when it is finished
+   * @param done runs when all have finished
    */
   static void together(List<Consumer<Runnable>> each, Runnable done) {
     new Walk<>(each.iterator(), WINDOW, Consumer::accept, done).start();
@@ -257,18 +258,18 @@ final class Znodes {
   }
 
   /**
-   * What somebody else wrote may be anything: what follows from it is not done, and said. It is no
-   * broken invariant of ours, and must not end the lane.
+   * Invokes a callback and logs a parse error instead of propagating it. Znodes may hold arbitrary
+   * external data, which must not stop the lane.
    */
   private static <T> void handOn(ZkResult<T> result, Consumer<ZkResult<T>> done) {
     try {
       done.accept(result);
     } catch (ZnodeFormatException e) {
-      log.error("{}: left alone", e.getMessage());
+      log.error("Ignoring a znode that cannot be parsed: {}", e.getMessage());
     }
   }
 
-  /** One walk over many, with a window of them under way. */
+  /** An asynchronous iteration with a bounded number of items in flight. */
   private static final class Walk<T> {
     private final Iterator<T> rest;
     private final int window;

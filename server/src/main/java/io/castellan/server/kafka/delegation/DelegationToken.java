@@ -4,15 +4,14 @@ import io.castellan.server.auth.Principal;
 import java.util.List;
 
 /**
- * A token, without its secret. Times are by the wall clock.
+ * A delegation token without its HMAC. All times are wall-clock timestamps.
  *
- * @param id its name, under which its holder logs in
- * @param owner whom its holder stands for
- * @param requester who asked for it
- * @param renewers who may renew and end it besides its owner
- * @param issuedMs since when it is there
- * @param maxMs until when it can be renewed
- * @param expiryMs when it ends unless it is renewed
+ * @param id the token ID, which is the holder's SCRAM user name
+ * @param owner the principal that the holder authenticates as
+ * @param requester the principal that requested the token
+ * @param renewers the principals besides the owner that may renew or expire it
+ * @param maxMs the latest time to which it can be renewed
+ * @param expiryMs when it expires unless it is renewed
  */
 public record DelegationToken(
     String id,
@@ -23,17 +22,16 @@ public record DelegationToken(
     long maxMs,
     long expiryMs) {
 
-  /** Whether somebody may renew and end it. */
+  /** Returns whether the principal may renew or expire this token. */
   public boolean isOf(Principal somebody) {
     return owner.equals(somebody) || renewers.contains(somebody);
   }
 
-  /** Whether it has ended. */
   public boolean isOver(long nowMs) {
     return expiryMs < nowMs || maxMs < nowMs;
   }
 
-  /** The same with another end, which is never later than it can be renewed to. */
+  /** Returns a copy with a new expiry time, capped at the token's maximum. */
   public DelegationToken until(long wantedMs) {
     return new DelegationToken(
         id, owner, requester, renewers, issuedMs, maxMs, Math.min(maxMs, wantedMs));

@@ -7,28 +7,26 @@ import java.util.Base64;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** The secrets of all tokens, which follow from that of the brokers. For any thread. */
+/** Derives the HMACs of delegation tokens from the brokers' secret key. Thread-safe. */
 public final class TokenSecrets {
   private final byte[] key;
 
-  /**
-   * @param secretKey {@code delegation.token.secret.key}
-   */
+  /** Creates an instance for the value of {@code delegation.token.secret.key}. */
   public TokenSecrets(String secretKey) {
     this.key = secretKey.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** What the holder of a token proves to know. */
+  /** Returns the token's HMAC, which is its holder's secret. */
   public byte[] of(DelegationToken token) {
     return ScramHash.SHA_512.hmac(key, token.id());
   }
 
-  /** The same as the password that the holder logs in with. */
+  /** Returns the Base64-encoded HMAC, which is the holder's SCRAM password. */
   public String password(DelegationToken token) {
     return Base64.getEncoder().encodeToString(of(token));
   }
 
-  /** The token that a secret belongs to, or null. */
+  /** Returns the token with this HMAC, or null. */
   public @Nullable DelegationToken find(Collection<DelegationToken> tokens, byte[] secret) {
     for (DelegationToken token : tokens) {
       if (MessageDigest.isEqual(of(token), secret)) {

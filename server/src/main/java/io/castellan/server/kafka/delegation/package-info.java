@@ -1,10 +1,10 @@
 /**
- * Delegation tokens (KIP-48): somebody who has proved who he is gets a secret for those who work
- * for him, with which they log in by SCRAM as he for some days.
+ * Delegation tokens (KIP-48). An authenticated principal obtains a time-limited token that its
+ * workers use to authenticate as that principal over SCRAM.
  *
- * <p>ZooKeeper has all of a token but its secret, which every broker computes from the token's name
- * and {@code delegation.token.secret.key}. Tokens are made, renewed and ended by the controller, as
- * in stock, so that two changes of one never meet.
+ * <p>ZooKeeper stores everything about a token except its HMAC, which every broker computes from
+ * the token ID and {@code delegation.token.secret.key}. As in Apache Kafka, the controller creates,
+ * renews and expires tokens, so changes to one token never race.
  */
 @NullMarked
 package io.castellan.server.kafka.delegation;

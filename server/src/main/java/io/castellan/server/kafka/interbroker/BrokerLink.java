@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one other broker: a connection that is made when there is something to send, and made
- * anew for what is sent after it broke. Requests go out and answers come back in one order. Any
- * thread may send; everything else happens on the link's event loop.
+ * A client for one other broker. It connects when there is a request to send and reconnects for
+ * later requests after a disconnect. Responses arrive in request order. Any thread may send;
+ * everything else runs on the client's event loop.
  */
 public final class BrokerLink implements AutoCloseable {
   private final EventLoop loop;
@@ -39,10 +39,10 @@ public final class BrokerLink implements AutoCloseable {
   private boolean closed;
 
   /**
-   * A link that is not connected yet.
+   * Creates an unconnected client.
    *
-   * @param transport that the loop is of
-   * @param host a name is looked up at every attempt, so that a broker may move
+   * @param transport the transport that owns the event loop
+   * @param host resolved at every connection attempt, so that a broker's address may change
    */
   public BrokerLink(
       EventLoop loop,
@@ -60,14 +60,14 @@ public final class BrokerLink implements AutoCloseable {
   }
 
   /**
-   * Send a request.
+   * Sends a request.
    *
-   * @param version of the request; the other broker must know it
-   * @param reply told the answer, or that there will be none
+   * @param version the API version, which the other broker must support
+   * @param callback receives the response or the failure
    */
   public <Q extends Record, R extends Record> void send(
       ApiKey api, int version, Q request, Class<R> answerType, Reply<R> reply) {
-    @SuppressWarnings("unchecked") // a record's class is final
+    @SuppressWarnings("unchecked") // A record's class is final.
     Class<Q> requestType = (Class<Q>) request.getClass();
     PendingRequest<Q, R> pending =
         new PendingRequest<>(
@@ -76,19 +76,20 @@ public final class BrokerLink implements AutoCloseable {
   }
 
   /**
-   * Be told, on the link's event loop, each time that a connection ends before the link is closed;
-   * also at the end of a session, for the other broker may end unnoticed until the next connection.
+   * Sets a listener that runs on the event loop whenever a connection ends while the client is
+   * open. This includes the planned close before SASL session expiry, because the other broker
+   * could restart unnoticed before the next connection.
    */
   public void onBroken(Runnable listener) {
     loop.execute(() -> onBroken = listener);
   }
 
-  /** Where the link leads, for log lines. */
+  /** Returns the other broker's address for log lines. */
   public String peer() {
     return host + ":" + port;
   }
 
-  /** Give up what is open; every reply that is waited for fails. */
+  /** Closes the connection and fails all outstanding requests. */
   @Override
   public void close() {
     loop.execute(
@@ -96,16 +97,16 @@ public final class BrokerLink implements AutoCloseable {
           closed = true;
           LinkConnection open = connection;
           if (open != null) {
-            open.close("link closed");
+            open.close("client was closed");
           }
-          failUnsent("link closed");
+          failUnsent("client was closed");
         });
   }
 
   private void onSend(PendingRequest<?, ?> pending) {
     LinkConnection open = connection;
     if (closed) {
-      pending.reply().onFailure(said("link closed"));
+      pending.reply().onFailure(said("client was closed"));
     } else if (open != null && !open.isRetired()) {
       open.send(pending);
     } else {
@@ -116,7 +117,7 @@ public final class BrokerLink implements AutoCloseable {
 
   private void dial() {
     if (dialling || connection != null) {
-      return; // one that is retired ends first, as requests keep their order
+      return; // A draining connection must close first, to keep requests in order.
     }
     dialling = true;
     InetSocketAddress address = InetSocketAddress.createUnresolved(host, port);
@@ -160,7 +161,7 @@ public final class BrokerLink implements AutoCloseable {
     }
     LinkConnection opened = connected.channel().pipeline().get(LinkConnection.class);
     if (opened == null) {
-      failUnsent("closed the connection at once");
+      failUnsent("closed the connection immediately");
       return;
     }
     connection = opened;
@@ -170,7 +171,7 @@ public final class BrokerLink implements AutoCloseable {
     }
   }
 
-  /** A connection ended; it has failed what it had sent. */
+  /** Handles the end of a connection, which fails its own in-flight requests. */
   void onClosed(LinkConnection ended) {
     if (connection == ended) {
       connection = null;
@@ -178,12 +179,15 @@ public final class BrokerLink implements AutoCloseable {
         onBroken.run();
       }
       if (!closed && ended.isRetired()) {
-        dial(); // at once, so that the next request need not wait for a login
+        dial(); // Reconnect now, so that the next request does not wait for authentication.
       }
     }
   }
 
-  /** Not so when nothing comes back: then a machine or the network may be to blame. */
+  /**
+   * Returns whether the connection was refused. A timeout does not count, because the host or
+   * network may be at fault.
+   */
   private static boolean isRefusal(Throwable cause) {
     return cause instanceof ConnectException
         && !(cause instanceof ConnectTimeoutException)
@@ -201,7 +205,7 @@ public final class BrokerLink implements AutoCloseable {
     }
   }
 
-  /** A reason with the other broker's address. */
+  /** Prefixes a failure reason with the other broker's address. */
   String said(String reason) {
     return "broker at " + peer() + ": " + reason;
   }

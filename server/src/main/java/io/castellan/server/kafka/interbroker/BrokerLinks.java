@@ -5,28 +5,26 @@ import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import io.castellan.server.net.Transport;
 import java.util.function.Function;
 
-/** Makes links to other brokers. Any thread. */
+/** Creates clients for other brokers. Thread-safe. */
 public final class BrokerLinks {
   private final Function<String, Transport> transports;
   private final Codecs codecs;
 
-  /**
-   * @param transport whose event loops the links share with everything else
-   */
+  /** Creates a factory whose clients all use the event loops of one transport. */
   public BrokerLinks(Transport transport, Codecs codecs) {
     this(listener -> transport, codecs);
   }
 
   /**
-   * @param transports the same by the name of the listener that a link leads to, as each is secured
-   *     in its own way
+   * Creates a factory with a transport per listener name, because each listener has its own
+   * security config.
    */
   public BrokerLinks(Function<String, Transport> transports, Codecs codecs) {
     this.transports = transports;
     this.codecs = codecs;
   }
 
-  /** A link of its own, not connected yet. */
+  /** Returns a new, unconnected client for the endpoint. */
   public BrokerLink to(BrokerEndpoint endpoint, LinkSettings settings) {
     Transport transport = transports.apply(endpoint.listener());
     return new BrokerLink(

@@ -4,15 +4,16 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.InterBrokerVersion;
 
 /**
- * The versions of the requests between a controller and its brokers: those of the cluster's {@code
- * inter.broker.protocol.version}, which every broker must know.
- *
- * @param leaderAndIsr the version of that request, and so on
+ * The API versions of the requests between the controller and brokers. They follow from {@code
+ * inter.broker.protocol.version}, which every broker must support.
  */
 public record ControlVersions(
     int leaderAndIsr, int updateMetadata, int stopReplica, int controlledShutdown) {
 
-  /** The versions that go with a protocol version; what is older than 0.10.2 is taken for it. */
+  /**
+   * Returns the versions for an inter-broker protocol version. Versions before 0.10.2 are treated
+   * as 0.10.2.
+   */
   public static ControlVersions of(InterBrokerVersion version) {
     return new ControlVersions(
         count(version, "1.0-IV0", "2.2-IV0", "2.4-IV0", "2.4-IV1", "2.8-IV1", "3.2-IV0", "3.4-IV0"),
@@ -21,7 +22,7 @@ public record ControlVersions(
         1 + count(version, "2.2-IV0", "2.4-IV1"));
   }
 
-  /** The versions that one broker of the cluster knows, too. */
+  /** Returns these versions, lowered to what the other broker supports. */
   public ControlVersions knownBy(KnownVersions other) {
     return new ControlVersions(
         other.atMost(ApiKey.LEADER_AND_ISR, leaderAndIsr),
@@ -30,7 +31,7 @@ public record ControlVersions(
         other.atMost(ApiKey.CONTROLLED_SHUTDOWN, controlledShutdown));
   }
 
-  /** How many of the steps that each brought a new version have been taken. */
+  /** Counts the protocol versions reached, each of which introduced a new API version. */
   private static int count(InterBrokerVersion version, String... steps) {
     int taken = 0;
     for (String step : steps) {

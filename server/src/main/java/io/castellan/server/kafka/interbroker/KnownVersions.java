@@ -7,19 +7,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The newest version of each request that another broker knows. Stock brokers trust in {@code
- * inter.broker.protocol.version} alone; asking lets brokers of ours live with older ones also where
- * nobody has set it.
+ * The highest version of each API that another broker supports. Apache Kafka relies only on {@code
+ * inter.broker.protocol.version}. Castellan also sends ApiVersions, so it works with older brokers
+ * even if that config is not set.
  *
- * @param newest by API; what is missing is not served
+ * @param maxVersions the highest version by API; an absent API is not supported
  */
 public record KnownVersions(Map<ApiKey, Integer> newest) {
 
-  /**
-   * Ask the broker at the other end of a link.
-   *
-   * @param known takes the answer, and {@code failed} why there is none, on the link's event loop
-   */
+  /** Sends ApiVersions to a broker. Both callbacks run on the client's event loop. */
   public static void ask(BrokerLink link, Consumer<KnownVersions> known, Consumer<String> failed) {
     link.send(
         ApiKey.API_VERSIONS,
@@ -46,7 +42,7 @@ public record KnownVersions(Map<ApiKey, Integer> newest) {
         });
   }
 
-  /** A version that the other broker knows, too: this one if it does, else its newest. */
+  /** Returns the given version, lowered to the other broker's maximum if it has one. */
   public int atMost(ApiKey api, int version) {
     return Math.min(version, newest.getOrDefault(api, version));
   }

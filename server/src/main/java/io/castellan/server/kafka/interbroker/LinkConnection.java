@@ -12,11 +12,17 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a link. Owned by its event loop. */
+/**
+ * One connection of an inter-broker client, which matches responses to requests. Owned by its event
+ * loop.
+ */
 final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int LEAST_TICK_MS = 10;
 
-  /** The part of a session after which there is to be another, as with stock's clients. */
+  /**
+   * The fraction of the SASL session lifetime after which the connection is replaced, as in Apache
+   * Kafka's clients.
+   */
   private static final double USED = 0.85;
 
   private final BrokerLink link;
@@ -49,8 +55,9 @@ final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * The other broker takes requests for so long, and would then close the connection over one of
-   * them (KIP-368). Before that it is given up once all is answered, and another is made.
+   * Schedules the replacement of this connection before its SASL session expires, when the other
+   * broker would close it on the next request (KIP-368). The connection closes once all responses
+   * have arrived.
    */
   void onLogin(long sessionMs) {
     ChannelHandlerContext open = context;
@@ -67,16 +74,16 @@ final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private void closeIfDone() {
     if (retired && sent.isEmpty()) {
-      close("session over");
+      close("SASL session is about to expire");
     }
   }
 
-  /** Whether it takes no more requests, and will end in good order. */
+  /** Returns whether the connection accepts no new requests and closes after the last response. */
   boolean isRetired() {
     return retired;
   }
 
-  /** Write a request; its reply is told whatever comes of it. */
+  /** Writes a request. Its callback receives the response or the failure. */
   void send(PendingRequest<?, ?> pending) {
     ChannelHandlerContext open = context;
     if (open == null || !open.channel().isActive()) {
@@ -105,7 +112,7 @@ final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
   protected void channelRead0(ChannelHandlerContext active, ByteBuf frame) {
     PendingRequest<?, ?> pending = sent.peek();
     if (pending == null) {
-      close("answered what it was not asked");
+      close("sent a response without a request");
       return;
     }
     short layout = pending.api().responseHeaderVersion(pending.version());
@@ -126,7 +133,7 @@ final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
       answer = codecs.of(pending.answerType(), pending.version()).read(frame);
     } catch (DecodeException malformed) {
       pending.reply().onFailure(link.said(pending.api() + ": " + malformed.getMessage()));
-      close("sent an answer that cannot be read");
+      close("sent a malformed response");
       return;
     }
     pending.reply().onAnswer(answer);
@@ -157,7 +164,7 @@ final class LinkConnection extends SimpleChannelInboundHandler<ByteBuf> {
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.sinceNanos());
       if (waitedMs > settings.requestTimeoutMs()) {
-        close("no answer to " + oldest.api() + " for " + waitedMs + " ms");
+        close("no response to " + oldest.api() + " for " + waitedMs + " ms");
       }
     }
   }

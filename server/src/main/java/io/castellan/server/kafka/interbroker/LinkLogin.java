@@ -25,11 +25,11 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs in at another broker before anything else is said, and leaves the pipeline. What is written
- * meanwhile waits. Owned by the connection's event loop.
+ * Authenticates a new connection to another broker with SASL and then removes itself from the
+ * pipeline. Writes are queued until then. Owned by the connection's event loop.
  */
 final class LinkLogin extends ChannelDuplexHandler {
-  /** Known to every broker since 1.0, and not flexible. */
+  /** Supported by every broker since 1.0, and not a flexible version. */
   private static final short HANDSHAKE_VERSION = 1;
 
   private static final short AUTHENTICATE_VERSION = 0;
@@ -47,8 +47,10 @@ final class LinkLogin extends ChannelDuplexHandler {
   private int correlationId;
 
   /**
-   * @param maxSessionMs how long the login holds; 0 for ever
-   * @param frames cuts the answers out of what comes, and leaves with this handler
+   * Creates the handler.
+   *
+   * @param maxSessionMs the SASL session lifetime, or 0 if it does not expire
+   * @param frameDecoder decodes the SASL responses and is removed together with this handler
    */
   LinkLogin(
       SaslLogin login, String host, long maxSessionMs, Codecs codecs, KafkaFrameDecoder frames) {
@@ -100,19 +102,27 @@ final class LinkLogin extends ChannelDuplexHandler {
         codecs.of(SaslHandshake.Response.class, HANDSHAKE_VERSION).read(frame);
     if (answer.errorCode() != ErrorCode.NONE.code()) {
       throw new SaslException(
-          "mechanism " + login.mechanism() + " refused (expected: " + answer.mechanisms() + ")");
+          "SASL mechanism "
+              + login.mechanism()
+              + " is not enabled on the other broker (enabled: "
+              + answer.mechanisms()
+              + ")");
     }
     if (beginning) {
-      throw new SaslException("mechanism " + login.mechanism() + " agreed to twice");
+      throw new SaslException(
+          "SASL mechanism " + login.mechanism() + " got a second handshake response");
     }
     beginning = true;
     SlowTasks.logins().execute(() -> begin(context));
   }
 
-  /** Off the event loop: the first token of Kerberos may wait minutes for a KDC that is down. */
+  /**
+   * Creates the first token. Runs off the event loop, because Kerberos may block for minutes if the
+   * KDC is down.
+   */
   private void begin(ChannelHandlerContext context) {
     if (!context.channel().isActive()) {
-      return; // given up while it waited for its turn
+      return; // The connection closed while this task was queued.
     }
     try {
       SaslLogin.Attempt begun = login.begin(host);
@@ -148,7 +158,7 @@ final class LinkLogin extends ChannelDuplexHandler {
     SaslAuthenticate.Response answer =
         codecs.of(SaslAuthenticate.Response.class, AUTHENTICATE_VERSION).read(frame);
     if (answer.errorCode() != ErrorCode.NONE.code()) {
-      throw new SaslException(login + " refused: " + answer.errorMessage());
+      throw new SaslException(login + " failed to authenticate: " + answer.errorMessage());
     }
     byte[] next = under.isComplete() ? new byte[0] : under.answer(answer.authBytes().toByteArray());
     if (under.isComplete() && next.length == 0) {
@@ -179,7 +189,7 @@ final class LinkLogin extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext context) {
-    // What there is to flush waits for the login's end.
+    // Writes are flushed when authentication completes.
   }
 
   @Override

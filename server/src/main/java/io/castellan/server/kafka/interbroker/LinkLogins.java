@@ -13,20 +13,20 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the logins by which we prove to brokers who we are. */
+/** Creates the SASL logins with which this broker authenticates to other brokers. */
 public final class LinkLogins {
   private static final String GSSAPI = "GSSAPI";
 
   private LinkLogins() {}
 
   /**
-   * A login.
+   * Creates a login for a mechanism.
    *
-   * @param section with a username and a password, or a keytab
-   * @param kerberosService the first part of the brokers' principals, unless the section names it
-   * @return null when the section has no username and password
-   * @throws ConfigException in one line that names the key
-   * @throws IOException when a login by a keytab fails
+   * @param section the JAAS section with a username and password, or a keytab
+   * @param kerberosService the Kerberos service name of the brokers, unless the section sets one
+   * @return null if the section lacks a username or password
+   * @throws ConfigException if the Kerberos service name is not set
+   * @throws IOException if the keytab login fails
    */
   public static @Nullable SaslLogin of(
       String mechanism, JaasSection section, String kerberosService) throws IOException {
@@ -50,13 +50,13 @@ public final class LinkLogins {
     String service = own == null ? kerberosService : own;
     if (service.isEmpty()) {
       throw new ConfigException(
-          "sasl.kerberos.service.name: not set (expected: the first part of the brokers'"
-              + " principals)");
+          "sasl.kerberos.service.name is not set. Set it to the first component of the brokers'"
+              + " Kerberos principals, such as kafka");
     }
     return new KerberosLogin(section, host -> new KerberosName(service, named(host), ""));
   }
 
-  /** An address has no principal, but the name that it has in the DNS. */
+  /** Returns the host name for an address, because Kerberos principals use DNS names. */
   private static String named(String host) {
     try {
       return InetAddress.getByName(host).getHostName();

@@ -10,11 +10,11 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this broker comes to the listener that brokers use among themselves: by TLS, with a name and
- * a password, or both. What comes to its own listeners is not its concern. For any thread.
+ * Adds TLS, SASL or both to outgoing connections to other brokers. Incoming connections are not
+ * affected. Thread-safe.
  */
 public final class LinkSecurity implements ChannelSecurity {
-  /** The longest answer while we log in. */
+  /** The maximum response size during authentication. */
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
   private final @Nullable Tls tls;
@@ -23,9 +23,11 @@ public final class LinkSecurity implements ChannelSecurity {
   private final Codecs codecs;
 
   /**
-   * @param tls null for plain connections
-   * @param login null where nobody is asked who he is
-   * @param maxSessionMs how long a login holds there; 0 for ever
+   * Creates the security config.
+   *
+   * @param tls null for plaintext connections
+   * @param login null if the listener does not use SASL
+   * @param maxSessionMs the SASL session lifetime on the other brokers, or 0 if it does not expire
    */
   public LinkSecurity(
       @Nullable Tls tls, @Nullable SaslLogin login, long maxSessionMs, Codecs codecs) {

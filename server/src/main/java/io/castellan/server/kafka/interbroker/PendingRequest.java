@@ -7,9 +7,9 @@ import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.netty.buffer.ByteBufAllocator;
 
 /**
- * A request and who waits for its answer. Owned by the link's event loop.
+ * An outgoing request and its callback. Owned by the client's event loop.
  *
- * @param sinceNanos when it was handed to the link
+ * @param createdNanos when the request was submitted to the client
  */
 record PendingRequest<Q extends Record, R extends Record>(
     ApiKey api,

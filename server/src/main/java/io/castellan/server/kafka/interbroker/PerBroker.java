@@ -13,10 +13,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something for each other broker, on a link of its own that is made when it is needed. From any
- * thread.
+ * Keeps one object per other broker, each with its own client, created on first use. Thread-safe.
  *
- * @param <T> what there is for each of them
+ * @param <T> the object kept for each broker
  */
 public final class PerBroker<T> implements AutoCloseable {
   private final Transport transport;
@@ -29,8 +28,10 @@ public final class PerBroker<T> implements AutoCloseable {
   private record Peer<T>(BrokerEndpoint endpoint, BrokerLink link, T made) {}
 
   /**
-   * @param listener the one that brokers use among themselves
-   * @param maker gets a link and its event loop
+   * Creates an empty cache.
+   *
+   * @param listener the inter-broker listener name
+   * @param factory creates the object from a client and its event loop
    */
   public PerBroker(
       Transport transport,
@@ -45,7 +46,10 @@ public final class PerBroker<T> implements AutoCloseable {
     this.maker = maker;
   }
 
-  /** What there is for a broker; null while it cannot be reached. */
+  /**
+   * Returns the object for a broker, or null if the broker is null or lacks the inter-broker
+   * listener.
+   */
   public @Nullable T to(@Nullable BrokerImage broker) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);
     if (broker == null || endpoint == null) {
@@ -58,7 +62,9 @@ public final class PerBroker<T> implements AutoCloseable {
     return known.made;
   }
 
-  /** Nobody answers on the link to where a broker was before. */
+  /**
+   * Returns an entry for the endpoint, closing the previous client if the broker's address changed.
+   */
   private Peer<T> renewed(@Nullable Peer<T> before, BrokerEndpoint endpoint) {
     if (before != null) {
       if (before.endpoint.equals(endpoint)) {
@@ -69,7 +75,10 @@ public final class PerBroker<T> implements AutoCloseable {
     return open(endpoint);
   }
 
-  /** Brokers have gone: what waits for them fails, and is tried again where others lead. */
+  /**
+   * Closes the clients of brokers that are no longer live. Their outstanding requests fail, so that
+   * callers can retry with the new leaders.
+   */
   public void retain(Set<Integer> liveBrokers) {
     peers
         .entrySet()

@@ -5,19 +5,18 @@ import io.castellan.server.config.InterBrokerVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of the requests of followers to their leaders, which are not negotiated either.
+ * The API versions of the requests that followers send to leaders, by inter-broker protocol
+ * version.
  *
- * <p>Those of 0.11 are the oldest, whatever {@code inter.broker.protocol.version} says: who asks as
- * before is given records in an older format, so that its log is not its leader's. Every release
- * that can be in a cluster with ours knows them.
- *
- * @param fetch the version of that request, and so on
+ * <p>The versions of 0.11 are the minimum, regardless of {@code inter.broker.protocol.version}. An
+ * older Fetch would get down-converted records, so the follower's log would differ from the
+ * leader's. Every release that can share a cluster with Castellan supports them.
  */
 public record ReplicaVersions(int fetch, int offsetForLeaderEpoch, int listOffsets) {
-  /** The first version whose leaders say where a log has left theirs (KIP-595). */
+  /** The first Fetch version whose response reports a diverging epoch (KIP-595). */
   private static final int TRUNCATING_FETCH = 12;
 
-  /** The first version that names topics by id. */
+  /** The first Fetch version that identifies topics by ID. */
   private static final int FETCH_BY_ID = 13;
 
   private static final String OLDEST = "0.11.0-IV2";
@@ -57,7 +56,7 @@ public record ReplicaVersions(int fetch, int offsetForLeaderEpoch, int listOffse
 
   private record Step(String since, int version) {}
 
-  /** The versions that go with a protocol version. */
+  /** Returns the versions for an inter-broker protocol version. */
   public static ReplicaVersions of(InterBrokerVersion version) {
     return new ReplicaVersions(
         newest(FETCH, version),
@@ -66,10 +65,10 @@ public record ReplicaVersions(int fetch, int offsetForLeaderEpoch, int listOffse
   }
 
   /**
-   * The versions that one leader knows, too.
+   * Returns these versions, lowered to what the leader supports.
    *
-   * @return null if it would not say where a log has left its own, though followers go by that: it
-   *     is of a release before 2.7, and nobody has set the protocol's version
+   * @return null if the follower relies on diverging epochs that the leader cannot report, which
+   *     happens with a leader before 2.7 when the protocol version is not set
    */
   public @Nullable ReplicaVersions knownBy(KnownVersions leader) {
     ReplicaVersions known =
@@ -89,17 +88,17 @@ public record ReplicaVersions(int fetch, int offsetForLeaderEpoch, int listOffse
     return steps[steps.length - 1].version();
   }
 
-  /** Whether a fetch may name topics by id. */
+  /** Returns whether Fetch requests can identify topics by ID. */
   public boolean fetchesById() {
     return fetch >= FETCH_BY_ID;
   }
 
-  /** The version of a fetch that names topics by name, because one of them has no id. */
+  /** Returns the Fetch version to use when some topic has no ID. */
   public int fetchByName() {
     return Math.min(fetch, FETCH_BY_ID - 1);
   }
 
-  /** Whether leaders truncate their followers in answers to a fetch. */
+  /** Returns whether followers truncate based on the diverging epoch in Fetch responses. */
   public boolean truncateOnFetch() {
     return fetch >= TRUNCATING_FETCH;
   }

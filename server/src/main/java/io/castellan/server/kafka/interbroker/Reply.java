@@ -1,30 +1,28 @@
 package io.castellan.server.kafka.interbroker;
 
 /**
- * Told what became of a request, once, on the link's event loop.
+ * Receives the outcome of an inter-broker request, once, on the client's event loop.
  *
- * @param <R> the answer
+ * @param <R> the response record
  */
 public interface Reply<R extends Record> {
   /**
-   * The answer.
+   * Handles the response.
    *
-   * @param answer its records are views of a buffer that is released when this returns
+   * @param response its records are views of a buffer that is released when this method returns
    */
   void onAnswer(R answer);
 
   /**
-   * No answer will come. The request may have been carried out.
+   * Handles a failure. The request may still have been executed.
    *
-   * @param reason in words for a log line, which name the other broker
+   * @param reason a description for logs that names the other broker
    */
   void onFailure(String reason);
 
   /**
-   * No answer will come, and nobody listens at the other end: its process has ended. Nothing has
-   * been carried out.
-   *
-   * @param reason as for any other failure, which this is unless somebody wants to know
+   * Handles a refused connection, which means that the other broker's process is down and the
+   * request was not executed. Treated as any other failure by default.
    */
   default void onRefused(String reason) {
     onFailure(reason);

@@ -5,9 +5,9 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * The version in which one request goes over a link: the newest that both sides know. The other
- * broker is asked once on each connection, for its next life may be another release. Owned by the
- * link's event loop.
+ * Negotiates the highest version of one API that both brokers support. It negotiates again after
+ * each disconnect, because the other broker may have restarted with a different release. Owned by
+ * the client's event loop.
  */
 public final class SpokenVersion {
   private static final int UNKNOWN = -1;
@@ -18,8 +18,10 @@ public final class SpokenVersion {
   private int version = UNKNOWN;
 
   /**
-   * @param link of which nobody else is told that it is broken
-   * @param newest that we are to speak
+   * Creates the negotiator.
+   *
+   * @param client a client whose disconnect listener this object takes over
+   * @param maxVersion the highest version that this broker wants to use
    */
   public SpokenVersion(BrokerLink link, ApiKey api, int newest) {
     this.link = link;
@@ -29,10 +31,10 @@ public final class SpokenVersion {
   }
 
   /**
-   * Learn it.
+   * Gets the negotiated version.
    *
-   * @param then takes the version, at once if it is known
-   * @param failed takes the reason why there is no answer
+   * @param onVersion receives the version, immediately if it is known
+   * @param onFailure receives the reason if ApiVersions fails
    */
   public void learn(IntConsumer then, Consumer<String> failed) {
     if (version != UNKNOWN) {

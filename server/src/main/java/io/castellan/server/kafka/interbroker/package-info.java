@@ -1,14 +1,14 @@
 /**
- * Requests that this broker sends to others: of the controller, of followers, of leaders to their
- * controller.
+ * The client for requests to other brokers: from the controller, from followers, and from leaders
+ * to the controller.
  *
- * <p>A {@link io.castellan.server.kafka.interbroker.BrokerLink} is one connection, made when there
- * is something to send, on one event loop; whoever needs an order of its own has a link of its own.
- * Versions are the caller's: between brokers they follow from {@code
- * inter.broker.protocol.version}, and a broker that does not know one closes the connection.
+ * <p>A {@link io.castellan.server.kafka.interbroker.BrokerLink} is one lazily opened connection on
+ * one event loop. A component that needs its own request order uses its own client. The caller
+ * chooses the API version, which normally follows from {@code inter.broker.protocol.version}; a
+ * broker closes the connection on a version that it does not support.
  *
- * <p>What looks wrong and is right: a link never tries again. What was sent may have been done
- * though no answer came, and only the caller knows whether it may be done twice.
+ * <p>The client never retries. A request without a response may still have been executed, and only
+ * the caller knows whether repeating it is safe.
  */
 @NullMarked
 package io.castellan.server.kafka.interbroker;

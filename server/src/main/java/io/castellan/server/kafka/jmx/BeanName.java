@@ -3,13 +3,13 @@ package io.castellan.server.kafka.jmx;
 import java.util.regex.Pattern;
 import javax.management.ObjectName;
 
-/** What clients call themselves and their groups, as a part of a bean's name. */
+/** Makes client-supplied names, such as client and group IDs, safe for use in an MBean name. */
 final class BeanName {
   private static final Pattern PLAIN = Pattern.compile("[\\w-%. \t]*");
 
   private BeanName() {}
 
-  /** In quotation marks where it has something in it that ends a part, as stock writes it. */
+  /** Quotes the text if it contains special characters, as Apache Kafka does. */
   static String value(String text) {
     return PLAIN.matcher(text).matches() ? text : ObjectName.quote(text);
   }

@@ -11,22 +11,26 @@ import javax.management.MalformedObjectNameException;
 import javax.management.ObjectName;
 
 /**
- * Registers the broker's beans once there is an MBean server, ticks their meters, and follows the
- * partitions that come and go. Owned by the lane that is given to it.
+ * Registers the broker's MBeans once an MBean server exists, ticks their meters, and adds and
+ * removes MBeans as partitions come and go. Owned by the lane passed to it.
  */
 public final class BrokerBeans implements AutoCloseable {
-  /** A client that attaches needs longer until it can ask. */
+  /**
+   * How often to check for an MBean server. An attaching client takes longer than this to send its
+   * first query.
+   */
   private static final long LOOK_MS = 200;
 
-  /** How soon the beans follow what comes and goes unannounced, such as the first of a request. */
+  /**
+   * How often to pick up changes that are not signalled, such as the first request of an API
+   * version.
+   */
   private static final long FOLLOW_MS = 1000;
 
-  /** How long one that has come waits for those that come with it. */
+  /** Delay that lets several signalled changes share one update. */
   private static final long GATHER_MS = 20;
 
-  /**
-   * Adds the beans of what has come since it was last asked, and removes those of what has gone.
-   */
+  /** Adds and removes MBeans to match the current state. */
   interface Source {
     void update(BrokerBeans beans);
   }
@@ -45,7 +49,7 @@ public final class BrokerBeans implements AutoCloseable {
     this.source = source;
   }
 
-  /** Begin to look for an MBean server. For any thread. */
+  /** Starts polling for an MBean server. May be called from any thread. */
   public void start() {
     lane.execute(this::look);
   }
@@ -69,8 +73,8 @@ public final class BrokerBeans implements AutoCloseable {
   }
 
   /**
-   * Something that has beans has come or gone: show it at once, as who makes a topic may ask for
-   * its beans next. For any thread.
+   * Schedules a prompt update, because a client may query a topic's MBeans right after creating it.
+   * May be called from any thread.
    */
   void follow() {
     if (gathers.compareAndSet(false, true)) {
@@ -85,7 +89,7 @@ public final class BrokerBeans implements AutoCloseable {
     }
   }
 
-  /** What a bean tells of is gone. */
+  /** Unregisters an MBean and drops its meter. */
   void remove(String name) {
     ObjectName known = names.remove(name);
     if (known != null) {
@@ -95,28 +99,28 @@ public final class BrokerBeans implements AutoCloseable {
   }
 
   /**
-   * There is a gauge.
+   * Registers a gauge unless it exists.
    *
-   * @param name domain and properties, in stock's order
+   * @param name the object name, with its properties in Apache Kafka's order
    */
   void gauge(String name, Supplier<Object> value) {
     add(name, () -> MetricBean.gauge(value));
   }
 
   /**
-   * There is a meter.
+   * Registers a meter unless it exists.
    *
-   * @param eventType what is counted
-   * @param count how much by now; any thread may ask
+   * @param eventType the unit that is counted
+   * @param count supplies the total so far; must be thread-safe
    */
   void meter(String name, String eventType, LongSupplier count) {
     add(name, () -> MetricBean.meter(ticked(name, count), eventType));
   }
 
   /**
-   * A meter that is ticked until a bean of its name is removed.
+   * Creates a meter that is ticked until the MBean with this name is removed.
    *
-   * @param count how much by now; any thread may ask
+   * @param count supplies the total so far; must be thread-safe
    */
   Meter ticked(String name, LongSupplier count) {
     Meter meter = new Meter(count, lane.clock().nanoTime());
@@ -124,7 +128,7 @@ public final class BrokerBeans implements AutoCloseable {
     return meter;
   }
 
-  /** There is a bean of another kind. */
+  /** Registers an MBean unless one with this name exists. */
   void add(String name, Supplier<MetricBean> bean) {
     if (!names.containsKey(name)) {
       ObjectName objectName = objectName(name);
@@ -141,7 +145,7 @@ public final class BrokerBeans implements AutoCloseable {
     }
   }
 
-  /** Take the beans away. By the thread that closes the broker, while the lane still runs. */
+  /** Unregisters all MBeans. Must be called while the lane is still running. */
   @Override
   public void close() {
     lane.execute(

@@ -6,18 +6,17 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The cluster as beans tell of it. Those of the controller tell nothing on other brokers, as stock
- * has it, so that a sum over all brokers is right.
+ * Derives cluster metrics from the cluster image. As in Apache Kafka, controller metrics are 0 on
+ * other brokers, so that a sum over all brokers is correct.
  *
- * @param brokerId this broker
- * @param image what is known now; any thread may ask
+ * @param image supplies the current image; must be thread-safe
  */
 public record ClusterView(int brokerId, Supplier<ClusterImage> image) {
   String clusterId() {
     return image.get().clusterId();
   }
 
-  /** Whether this broker is the controller. */
+  /** Returns whether this broker is the controller. */
   public boolean isController() {
     return image.get().controllerId() == brokerId;
   }
@@ -34,12 +33,15 @@ public record ClusterView(int brokerId, Supplier<ClusterImage> image) {
     return count(partition -> true);
   }
 
-  /** How many partitions have no leader. */
+  /** Returns the number of partitions without a leader. */
   public int offlinePartitionCount() {
     return count(partition -> partition.leader() < 0);
   }
 
-  /** How many replicas here have lost their logs with a log directory; known on every broker. */
+  /**
+   * Returns the number of this broker's replicas in failed log directories. Reported by every
+   * broker.
+   */
   public int offlineReplicaCount() {
     return (int)
         image.get().topics().values().stream()

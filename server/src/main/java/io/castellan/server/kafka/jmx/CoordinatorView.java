@@ -9,14 +9,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The coordinators of this broker as beans tell of them. Any thread may ask.
+ * The MBeans of this broker's group and transaction coordinators. All suppliers must be
+ * thread-safe.
  *
- * @param groups tells of the groups
- * @param groupCounts what these have done
- * @param groupLoads how many milliseconds it took to load partitions of groups
- * @param transactionLoads the same for partitions of transactions
- * @param verifications how many microseconds it took to ask about a partition's transaction
- * @param failedVerifications how often the answer was not that it is part of it
+ * @param groups supplies reports on the groups
+ * @param groupCounts the offset and rebalance counters
+ * @param groupLoads the load times of group coordinator partitions in milliseconds
+ * @param transactionLoads the load times of transaction coordinator partitions in milliseconds
+ * @param verifications the latency of transaction verifications in microseconds
+ * @param failedVerifications the number of verifications that failed
  */
 public record CoordinatorView(
     GroupReport.Source groups,

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The beans of the groups that this broker coordinates: stock's, and one for the lag of each group
- * in each topic, which stock tells nobody. Owned by the lane of the beans; reports come on others.
+ * The MBeans of the groups that this broker coordinates: Apache Kafka's, plus a lag gauge per group
+ * and topic that Apache Kafka lacks. Owned by the MBean lane; reports arrive on other threads.
  */
 final class GroupBeans {
   private static final String MANAGER = "kafka.coordinator.group:type=GroupMetadataManager,name=";
@@ -20,10 +20,13 @@ final class GroupBeans {
       List.of("PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead");
   private static final long REFRESH_MS = 5_000;
 
-  /** Of very many groups a report takes long: then there are fewer of them. */
+  /**
+   * The refresh interval is at least this multiple of the time a report takes, which limits the
+   * cost with many groups.
+   */
   private static final long LEAST_SHARE = 50;
 
-  /** What is known, with the lags by bean. */
+  /** The latest report and the lags by MBean name. */
   private record Known(GroupReport report, Map<String, Long> lags) {}
 
   private final GroupReport.Source source;
@@ -38,7 +41,7 @@ final class GroupBeans {
     this.refreshAtMs = clock.monotonicMs();
   }
 
-  /** Follow the groups that come and go. */
+  /** Refreshes the report when it is due, and adds and removes the lag MBeans. */
   void update(BrokerBeans beans) {
     long nowMs = clock.monotonicMs();
     if (nowMs >= refreshAtMs) {

@@ -4,15 +4,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How often something happens, from a count that only grows: the rates that stock's meters tell,
- * weighted averages that forget with time. Ticked by the lane of the beans, read by the threads of
- * JMX clients.
+ * Computes the exponentially weighted moving average rates of Apache Kafka's meters from a
+ * monotonic counter. Ticked on the MBean lane and read by JMX threads.
  */
 final class Meter {
-  /** How often {@link #tick} is to be called. */
+  /** The interval at which {@link #tick} should be called. */
   static final long TICK_MS = 5000;
 
-  /** What happens in less says nothing about a rate. */
+  /** A shorter interval gives no meaningful rate. */
   private static final double LEAST_SECONDS = 1;
 
   private static final double ONE_MINUTE = weight(1);
@@ -31,8 +30,10 @@ final class Meter {
   private volatile double fifteenMinuteRate;
 
   /**
-   * @param count what has happened by now; any thread may ask
-   * @param nowNanos the monotonic clock
+   * Creates a meter.
+   *
+   * @param count supplies the total so far; must be thread-safe
+   * @param nowNanos the monotonic time
    */
   Meter(LongSupplier count, long nowNanos) {
     this.count = count;
@@ -46,7 +47,10 @@ final class Meter {
     return 1 - Math.exp(-TICK_MS / 60_000.0 / minutes);
   }
 
-  /** Some seconds have passed; one that has only just begun waits for the next time. */
+  /**
+   * Updates the rates. Does nothing if too little time has passed, as for a meter that was just
+   * created.
+   */
   void tick(long nowNanos) {
     double seconds = seconds(nowNanos - tickedNanos);
     if (seconds < LEAST_SECONDS) {

@@ -14,8 +14,8 @@ import javax.management.ReflectionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One metric as stock shows it: a gauge, a meter or a histogram. Immutable; asked by the threads of
- * JMX clients.
+ * A gauge, meter or histogram MBean with Apache Kafka's attribute names. Immutable; read by JMX
+ * threads.
  */
 final class MetricBean implements DynamicMBean {
   private static final double MICROS_PER_MILLI = 1000;
@@ -27,24 +27,24 @@ final class MetricBean implements DynamicMBean {
     this.attributes = attributes;
   }
 
-  /** A number or a text, as it is when somebody asks. */
+  /** Returns a gauge whose value is read at query time. */
   static MetricBean gauge(Supplier<Object> value) {
     return new MetricBean(Map.of("Value", value));
   }
 
   /**
-   * Several attributes by name, as the beans have them that come from Kafka's own metrics.
+   * Returns an MBean with arbitrary attributes, like those of Kafka's own metrics library.
    *
-   * @param values asked for in this order
+   * @param values the attributes in display order
    */
   static MetricBean of(Map<String, Supplier<Object>> values) {
     return new MetricBean(new LinkedHashMap<>(values));
   }
 
   /**
-   * A count and its rates.
+   * Returns a meter with a count and its rates.
    *
-   * @param eventType what is counted, such as {@code bytes}
+   * @param eventType the unit that is counted, such as {@code bytes}
    */
   static MetricBean meter(Meter meter, String eventType) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
@@ -59,9 +59,9 @@ final class MetricBean implements DynamicMBean {
   }
 
   /**
-   * Which share of the time something was so: rates between 0 and 1.
+   * Returns a meter whose rates are fractions of time between 0 and 1.
    *
-   * @param nanos for how long it was
+   * @param nanos meters the accumulated nanoseconds
    */
   static MetricBean share(Meter nanos) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
@@ -75,7 +75,7 @@ final class MetricBean implements DynamicMBean {
     return new MetricBean(values);
   }
 
-  /** How often something is done, and how many milliseconds it takes. */
+  /** Returns a timer with a call rate and a latency histogram in milliseconds. */
   static MetricBean timer(Meter meter, Supplier<SummaryReading> micros) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>(millis(micros).attributes);
     values.putAll(meter(meter, "calls").attributes);
@@ -83,7 +83,7 @@ final class MetricBean implements DynamicMBean {
     return new MetricBean(values);
   }
 
-  /** How many milliseconds something takes, of a summary in microseconds. */
+  /** Returns a histogram in milliseconds for a summary in microseconds. */
   static MetricBean millis(Supplier<SummaryReading> micros) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
     values.put("Count", () -> micros.get().count());
@@ -112,7 +112,7 @@ final class MetricBean implements DynamicMBean {
     return value.get();
   }
 
-  /** Names that nobody knows are left out, as the contract has it. */
+  /** Skips unknown attribute names, as the interface specifies. */
   @Override
   public AttributeList getAttributes(String[] names) {
     AttributeList list = new AttributeList(names.length);
@@ -127,7 +127,7 @@ final class MetricBean implements DynamicMBean {
 
   @Override
   public void setAttribute(Attribute attribute) throws AttributeNotFoundException {
-    throw new AttributeNotFoundException(attribute.getName() + ": not to be set");
+    throw new AttributeNotFoundException(attribute.getName() + " is read-only");
   }
 
   @Override
@@ -155,6 +155,6 @@ final class MetricBean implements DynamicMBean {
                         false,
                         false))
             .toArray(MBeanAttributeInfo[]::new);
-    return new MBeanInfo(getClass().getName(), "A metric of the broker", infos, null, null, null);
+    return new MBeanInfo(getClass().getName(), "Kafka broker metric", infos, null, null, null);
   }
 }

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The beans of single partitions, and of topics as far as their logs tell. Owned by the lane of the
- * beans.
+ * The per-partition MBeans, and the per-topic MBeans that are derived from the logs. Owned by the
+ * MBean lane.
  */
 final class PartitionBeans {
   private static final String TOPIC = "kafka.server:type=BrokerTopicMetrics,name=";
@@ -48,7 +48,7 @@ final class PartitionBeans {
     return partition.role().leads() && is ? 1 : 0;
   }
 
-  /** Follow the partitions that are served here. */
+  /** Adds and removes MBeans to match the partitions on this broker. */
   void update(BrokerBeans beans, PartitionTable partitions) {
     Map<TopicPartition, PartitionProxy> now =
         partitions

@@ -11,12 +11,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The beans of limited clients: what each uses, and how long it was made to wait. Owned by the lane
- * of the beans.
- */
+/** The MBeans that report each quota entity's usage and throttle time. Owned by the MBean lane. */
 final class QuotaBeans {
-  /** Written by the lane, read by the threads of JMX clients. */
+  /** Written on the MBean lane and read by JMX threads. */
   private static final class Use {
     volatile double perSecond;
     volatile double tokens;
@@ -25,7 +22,7 @@ final class QuotaBeans {
 
   private final Map<String, Use> shown = new HashMap<>();
 
-  /** Follow those who have used some of a limit lately. */
+  /** Adds and removes MBeans to match the entities with recent usage. */
   void update(BrokerBeans beans, ClientQuotas quotas) {
     addTotals(beans, quotas);
     Set<String> gone = new HashSet<>(shown.keySet());
@@ -45,7 +42,10 @@ final class QuotaBeans {
     }
   }
 
-  /** How many wait, and what brokers need themselves. */
+  /**
+   * Adds the number of throttled connections per quota type, and the request time that is exempt
+   * from quotas.
+   */
   private static void addTotals(BrokerBeans beans, ClientQuotas quotas) {
     for (QuotaKey key : QuotaKey.values()) {
       if (!key.isOfAddresses()) {

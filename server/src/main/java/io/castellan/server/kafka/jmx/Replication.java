@@ -3,7 +3,7 @@ package io.castellan.server.kafka.jmx;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionRole;
 
-/** How well a partition that is led here is replicated. */
+/** Predicates on the replication state of partitions that this broker leads. */
 final class Replication {
   private Replication() {}
 

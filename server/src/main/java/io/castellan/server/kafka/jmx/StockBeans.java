@@ -21,15 +21,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Which beans there are, by stock's names. Everything is read off what any thread may look at.
+ * Defines the broker's MBeans under Apache Kafka's names. All sources can be read from any thread.
  *
- * @param replication how it fares
- * @param coordinators what they tell
- * @param lateTransactions in how many partitions there are some
- * @param startedMs when the process began to serve, by the wall clock
- * @param cluster what is known of the cluster
- * @param session the link to ZooKeeper
- * @param eventLoops the threads that serve connections, and all requests that need not wait
+ * @param lateTransactions the number of partitions with late transactions
+ * @param startedMs the wall-clock time at which the broker started serving
+ * @param session the ZooKeeper session statistics
+ * @param eventLoops the IDs of the event loop threads, which serve connections and all requests
+ *     that do not wait
  */
 public record StockBeans(
     ApiTable table,
@@ -53,7 +51,7 @@ public record StockBeans(
       "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent";
   private static final byte RUNNING = 3;
 
-  /** Beans of what is given, on a lane that has time now and then. */
+  /** Creates the manager that registers and updates these MBeans on the given lane. */
   public BrokerBeans on(Lane lane) {
     PartitionBeans single = new PartitionBeans();
     GroupBeans ofGroups = new GroupBeans(coordinators.groups(), lane.clock());
@@ -154,7 +152,10 @@ public record StockBeans(
     beans.meter(SESSION + "ZooKeeperAuthFailuresPerSec", "authfailures", session::refusals);
   }
 
-  /** Stock has threads for connections and others for requests; here they are the same. */
+  /**
+   * Adds the idle metrics. Apache Kafka has separate network and request handler threads; here the
+   * event loops are both.
+   */
   private void addIdleTime(BrokerBeans beans) {
     beans.add(
         IDLE,

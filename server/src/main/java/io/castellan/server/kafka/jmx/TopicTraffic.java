@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What came to each topic here, by how much the logs that this broker leads have grown from one
- * look to the next. What a log had before its leadership came counts for nobody. Owned by the lane
- * of the beans; the counts may be read by any thread.
+ * Derives each topic's incoming traffic from the growth of the leader logs between samples. Data
+ * that a log had before this broker became its leader is not counted. Owned by the MBean lane; the
+ * counts are readable from any thread.
  */
 final class TopicTraffic {
-  /** What came to one topic. */
+  /** The incoming messages and bytes of one topic. */
   record Counts(AtomicLong messages, AtomicLong bytes) {}
 
   private record Seen(long endOffset, long bytes) {}
@@ -21,7 +21,7 @@ final class TopicTraffic {
   private final Map<String, Counts> topics = new HashMap<>();
   private Map<TopicPartition, Seen> seen = new HashMap<>();
 
-  /** Look at the logs once more. */
+  /** Samples the leader logs and adds their growth to the counts. */
   void look(PartitionTable partitions) {
     Map<TopicPartition, Seen> now = new HashMap<>();
     partitions.all().filter(one -> one.role().leads()).forEach(one -> look(one, now));
@@ -40,12 +40,11 @@ final class TopicTraffic {
     now.put(place, found);
   }
 
-  /** The topics that are led here, or were. */
+  /** Returns the counts of the topics that this broker leads or has led. */
   Map<String, Counts> topics() {
     return topics;
   }
 
-  /** A topic is gone. */
   void forget(String topic) {
     topics.remove(topic);
   }

@@ -1,18 +1,17 @@
 /**
- * What a broker shows to JMX clients, under the names and attributes of stock, which dashboards,
- * exporters and cluster managers read.
+ * The broker's JMX MBeans, under Apache Kafka's names and attributes, which dashboards, exporters
+ * and cluster managers read.
  *
- * <p>{@link io.castellan.server.kafka.jmx.BrokerBeans} registers the beans once there is an MBean
- * server, and from then on takes a reading every few seconds, from which the rates are made: a
- * broker that nobody asks by JMX pays nothing.
+ * <p>{@link io.castellan.server.kafka.jmx.BrokerBeans} registers the MBeans once an MBean server
+ * exists, and then samples the counters every few seconds to compute rates. A broker that is not
+ * monitored over JMX pays nothing.
  *
- * <p>What looks wrong and is right: traffic of single topics is read off their logs, so that
- * nothing is counted twice on the way of a request; what consumers take is told for all topics
- * together. Histograms are of all that was seen since the start, where stock forgets after some
- * minutes.
+ * <p>Per-topic incoming traffic is derived from log growth, so the request path counts nothing
+ * twice. Outgoing traffic is reported only for all topics together. Histograms cover the time since
+ * startup, whereas Apache Kafka's decay within minutes.
  *
- * <p>Rejected: beans for parts that only stock has (purgatories, request queues, handler pools),
- * whose numbers would always be the same.
+ * <p>There are no MBeans for components that only Apache Kafka has, such as purgatories and request
+ * queues, because their values would be constant.
  */
 @NullMarked
 package io.castellan.server.kafka.jmx;

@@ -21,7 +21,10 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** All that the broker tells, as a text. Any thread; nothing is asked that somebody owns. */
+/**
+ * Renders all broker metrics in the Prometheus text format. Thread-safe; it reads no state that is
+ * owned by a lane.
+ */
 public final class BrokerMetrics {
   private static final String TOPICS = "kafka_server_brokertopicmetrics_";
   private static final String REPLICAS = "kafka_server_replicamanager_";
@@ -43,10 +46,12 @@ public final class BrokerMetrics {
   private final @Nullable Telemetry telemetry;
 
   /**
-   * @param cleaner null where logs are not compacted
-   * @param lateTransactions in how many partitions there are some
-   * @param unreadableRecords how many records of coordinators were passed over
-   * @param telemetry null where clients are not asked
+   * Creates the renderer.
+   *
+   * @param cleaner null if the log cleaner is disabled
+   * @param lateTransactions the number of partitions with late transactions
+   * @param unreadableRecords the number of coordinator records that were skipped
+   * @param telemetry null if client telemetry is disabled
    */
   public BrokerMetrics(
       ApiTable table,
@@ -76,9 +81,9 @@ public final class BrokerMetrics {
   }
 
   /**
-   * Everything by now, in Prometheus' text.
+   * Returns the current metrics.
    *
-   * @param groups those that this broker coordinates
+   * @param groups the report on the groups that this broker coordinates
    */
   public String text(GroupReport groups) {
     PrometheusText text = new PrometheusText();
@@ -95,12 +100,13 @@ public final class BrokerMetrics {
     gauge(
         text,
         REPLICAS + "partitionswithlatetransactionscount",
-        "partitions with transactions that nobody will end",
+        "Number of partitions with hanging transactions",
         lateTransactions.getAsInt());
     counter(
         text,
         "castellan_unreadable_coordinator_records_total",
-        "records of internal topics that no coordinator could read, see the log for which",
+        "Records in internal topics that a coordinator skipped as unreadable; see the broker log"
+            + " for details",
         unreadableRecords.getAsLong());
     QuotaMetrics.addTo(text, quotas);
     if (telemetry != null) {
@@ -114,33 +120,37 @@ public final class BrokerMetrics {
     counter(
         text,
         TOPICS + "totalproducerequests_total",
-        "partitions of produce requests",
+        "Produce requests, counted per partition",
         traffic.produces());
     counter(
         text,
         TOPICS + "totalfetchrequests_total",
-        "partitions of fetch requests",
+        "Fetch requests, counted per partition",
         traffic.fetches());
-    counter(text, TOPICS + "messagesin_total", "records appended", traffic.messagesIn());
-    counter(text, TOPICS + "bytesin_total", "bytes of batches appended", traffic.bytesIn());
-    counter(text, TOPICS + "bytesout_total", "bytes of batches sent", traffic.bytesOut());
-    counter(text, TOPICS + "bytesrejected_total", "bytes refused", traffic.bytesRejected());
+    counter(text, TOPICS + "messagesin_total", "Records appended", traffic.messagesIn());
+    counter(text, TOPICS + "bytesin_total", "Bytes of record batches appended", traffic.bytesIn());
+    counter(text, TOPICS + "bytesout_total", "Bytes of record batches sent", traffic.bytesOut());
+    counter(
+        text,
+        TOPICS + "bytesrejected_total",
+        "Bytes of record batches rejected",
+        traffic.bytesRejected());
     counter(
         text,
         TOPICS + "failedproducerequests_total",
-        "partitions of produce requests that failed",
+        "Failed Produce requests, counted per partition",
         traffic.failedProduces());
     counter(
         text,
         TOPICS + "failedfetchrequests_total",
-        "partitions of fetch requests that failed",
+        "Failed Fetch requests, counted per partition",
         traffic.failedFetches());
   }
 
   private void addRequests(PrometheusText text) {
     text.counter(
         "kafka_network_requestmetrics_requests_total",
-        "requests by API and version",
+        "Requests by API and version",
         samples -> {
           for (ApiTable.Served served : table.served()) {
             for (int version = served.minVersion(); version <= served.maxVersion(); version++) {
@@ -159,7 +169,7 @@ public final class BrokerMetrics {
   private void addTimes(PrometheusText text) {
     text.gauge(
         "kafka_network_requestmetrics_totaltimems",
-        "milliseconds from a request to its answer, since the start",
+        "Request latency in milliseconds, as quantiles since startup",
         samples -> {
           for (ApiTable.Served served : table.served()) {
             String request = served.api().displayName();
@@ -184,7 +194,7 @@ public final class BrokerMetrics {
   private void addClients(PrometheusText text) {
     text.gauge(
         "kafka_server_socket_server_metrics_connections",
-        "open connections by what their clients run on; a version that begins with ~ is a guess",
+        "Open connections by client software; a version that starts with ~ is a guess",
         samples ->
             clients.forEach(
                 (kind, count) ->
@@ -197,25 +207,45 @@ public final class BrokerMetrics {
   }
 
   private void addLogs(PrometheusText text, List<PartitionProxy> all) {
-    gauge(text, REPLICAS + "partitioncount", "replicas on this broker", all.size());
+    gauge(text, REPLICAS + "partitioncount", "Number of replicas on this broker", all.size());
     gauge(
         text,
         REPLICAS + "leadercount",
-        "partitions that this broker leads",
+        "Number of partitions that this broker leads",
         all.stream().filter(partition -> partition.role().leads()).count());
     gauge(
         text,
         "kafka_log_logmanager_offlinelogdirectorycount",
-        "log directories that have failed",
+        "Number of offline log directories",
         directories.offline().size());
-    each(text, LOG + "size", "bytes of a log", all, p -> p.view().sizeInBytes());
-    each(text, LOG + "numlogsegments", "segments of a log", all, p -> p.view().segmentCount());
-    each(text, LOG + "logstartoffset", "its first offset", all, p -> p.view().logStartOffset());
-    each(text, LOG + "logendoffset", "its next offset", all, p -> p.view().logEndOffset());
+    each(
+        text,
+        LOG + "size",
+        "Size of the partition's log in bytes",
+        all,
+        p -> p.view().sizeInBytes());
+    each(
+        text,
+        LOG + "numlogsegments",
+        "Number of segments in the partition's log",
+        all,
+        p -> p.view().segmentCount());
+    each(
+        text,
+        LOG + "logstartoffset",
+        "Log start offset of the partition",
+        all,
+        p -> p.view().logStartOffset());
+    each(
+        text,
+        LOG + "logendoffset",
+        "Log end offset of the partition",
+        all,
+        p -> p.view().logEndOffset());
     each(
         text,
         "kafka_cluster_partition_laststableoffsetlag",
-        "records that read-committed consumers wait for",
+        "Offsets between the last stable offset and the high watermark",
         all,
         p -> p.view().highWatermark() - p.view().lastStableOffset());
   }
@@ -240,11 +270,13 @@ public final class BrokerMetrics {
         });
   }
 
-  /** Under the names of the exporter that most have used for it. */
+  /**
+   * Adds the group metrics, with offsets and lag under the names that the common lag exporter uses.
+   */
   private static void addGroups(PrometheusText text, GroupReport groups) {
     text.gauge(
         "kafka_coordinator_group_groupmetadatamanager_numgroups",
-        "groups that this broker coordinates, by their state",
+        "Groups coordinated by this broker, by state",
         samples ->
             groups
                 .states()
@@ -253,12 +285,12 @@ public final class BrokerMetrics {
                         samples.accept(PrometheusText.label("state", state), (double) count)));
     text.gauge(
         "kafka_consumergroup_current_offset",
-        "the offset that a group has committed",
+        "Committed offset of the group",
         samples ->
             groups.lags().forEach(each -> samples.accept(labels(each), (double) each.committed())));
     text.gauge(
         "kafka_consumergroup_lag",
-        "records that a group has not read yet; none is told while a partition has no leader",
+        "Records that the group has not consumed yet; absent while the partition has no leader",
         samples ->
             groups.lags().stream()
                 .filter(GroupLag::isKnown)
@@ -275,21 +307,22 @@ public final class BrokerMetrics {
     if (cleaner == null) {
       return;
     }
-    cleaned(text, "kafka_log_logcleaner_runs_total", "compactions done", Cleaner::runCount);
+    cleaned(
+        text, "kafka_log_logcleaner_runs_total", "Completed log compactions", Cleaner::runCount);
     cleaned(
         text,
         "kafka_log_logcleaner_bytes_total",
-        "bytes that compaction has read and written",
+        "Bytes read and written by the log cleaner",
         Cleaner::movedBytes);
     gauge(
         text,
         "kafka_log_logcleanermanager_uncleanable_partitions_count",
-        "logs that cannot be compacted, see the log for why",
+        "Number of logs that cannot be compacted; see the broker log for the cause",
         cleaner.uncleanableCount());
     gauge(
         text,
         "kafka_log_logcleanermanager_time_since_last_run_ms",
-        "since a log was last compacted, or looked for",
+        "Milliseconds since the log cleaner last compacted a log or checked for one",
         cleaner.sinceLastRunMs());
   }
 

@@ -6,23 +6,27 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What clients have pushed of their own metrics, under the names that OpenTelemetry gives them. */
+/**
+ * Exports the metrics that clients have pushed (KIP-714) to Prometheus, under their OpenTelemetry
+ * names.
+ */
 final class ClientMetrics {
 
   private ClientMetrics() {}
 
   static void addTo(PrometheusText text, Telemetry telemetry) {
-    // By family and label set: names and labels that differ may be equal once they are sanitized.
+    // Keyed by family and label set, because different names or labels can be equal once sanitized.
     Map<String, Map<String, Double>> gauges = new TreeMap<>();
     Map<String, Map<String, Double>> totals = new TreeMap<>();
     telemetry.read(
         (id, name, labels, total, value) -> {
-          // A label that stands twice, or is Prometheus' own, would cost the whole page.
+          // A duplicate or reserved label would make Prometheus reject the whole scrape.
           Map<String, String> once = new TreeMap<>();
           once.put("client_instance_id", id.toString());
           labels.forEach((key, of) -> once.putIfAbsent(plain(key), of));
           once.keySet().removeIf(key -> key.startsWith("__"));
-          once.values().removeIf(String::isEmpty); // to Prometheus the same as no label
+          // Prometheus treats an empty value as no label.
+          once.values().removeIf(String::isEmpty);
 
           StringBuilder written = new StringBuilder();
           once.forEach((key, of) -> written.append(PrometheusText.label(key, of)));
@@ -41,17 +45,20 @@ final class ClientMetrics {
     }
     gauges.forEach(
         (name, samples) ->
-            text.gauge(name, "told by clients", out -> samples.forEach(out::accept)));
+            text.gauge(name, "Metric reported by a client", out -> samples.forEach(out::accept)));
     totals.forEach(
         (name, samples) ->
-            text.counter(name, "told by clients", out -> samples.forEach(out::accept)));
+            text.counter(name, "Metric reported by a client", out -> samples.forEach(out::accept)));
     text.counter(
         "castellan_client_telemetry_dropped_total",
-        "numbers of clients that were dropped because there were too many",
+        "Client data points dropped because a telemetry limit was reached",
         out -> out.accept("", (double) telemetry.droppedCount()));
   }
 
-  /** Names and labels may hold letters, digits and underscores; clients put dots into them. */
+  /**
+   * Replaces the characters that Prometheus does not allow in names, such as dots, with
+   * underscores.
+   */
   private static String plain(String name) {
     StringBuilder plain = new StringBuilder(name.length());
     for (int i = 0; i < name.length(); i++) {
@@ -62,7 +69,7 @@ final class ClientMetrics {
     return plain.isEmpty() ? "_" : plain.toString();
   }
 
-  /** What does not say that it is a client's is told so: it must not pass for the broker's own. */
+  /** Prefixes non-standard names, so that a client cannot impersonate the broker's own metrics. */
   private static String marked(String name) {
     return name.startsWith("org_apache_kafka_") ? name : "client_" + name;
   }

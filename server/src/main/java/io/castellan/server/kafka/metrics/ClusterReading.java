@@ -6,12 +6,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /**
- * What the broker knows of its cluster. Any thread may ask.
+ * The controller and ZooKeeper session metrics for Prometheus. All suppliers must be thread-safe.
  *
- * @param isController whether this broker is
- * @param offlinePartitions without a leader; none on other brokers than the controller
- * @param offlineReplicas those here whose log directories have failed
- * @param session its link to ZooKeeper
+ * @param offlinePartitions the number of partitions without a leader; 0 unless this broker is the
+ *     controller
+ * @param offlineReplicas the number of local replicas in failed log directories
+ * @param session the ZooKeeper session statistics
  */
 public record ClusterReading(
     BooleanSupplier isController,
@@ -25,26 +25,26 @@ public record ClusterReading(
     gauge(
         text,
         CONTROLLER + "activecontrollercount",
-        "1 on the broker that is the controller",
+        "1 if this broker is the controller, otherwise 0",
         isController.getAsBoolean() ? 1 : 0);
     gauge(
         text,
         CONTROLLER + "offlinepartitionscount",
-        "partitions without a leader, told by the controller",
+        "Number of partitions without a leader; reported by the controller only",
         offlinePartitions.getAsInt());
     gauge(
         text,
         "kafka_server_replicamanager_offlinereplicacount",
-        "replicas here whose log directories have failed",
+        "Number of replicas on this broker in failed log directories",
         offlineReplicas.getAsInt());
-    counter(text, "syncconnects_total", "connections made to ZooKeeper", session.connects());
-    counter(text, "disconnects_total", "connections to it that broke", session.disconnects());
+    counter(text, "syncconnects_total", "Connections established to ZooKeeper", session.connects());
+    counter(text, "disconnects_total", "Disconnects from ZooKeeper", session.disconnects());
     counter(
         text,
         "expires_total",
-        "sessions in it that expired, after which the broker registers anew",
+        "ZooKeeper session expirations, after which the broker registers again",
         session.expiries());
-    counter(text, "authfailures_total", "identities that it refused", session.refusals());
+    counter(text, "authfailures_total", "ZooKeeper authentication failures", session.refusals());
   }
 
   private static void counter(PrometheusText text, String name, String help, long value) {

@@ -3,7 +3,10 @@ package io.castellan.server.kafka.metrics;
 import io.castellan.server.kafka.group.GroupEvents;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What groups have done since the broker started. Counted by lanes, read by any thread. */
+/**
+ * Counts group coordinator events since the broker started. Updated by the coordinator lanes and
+ * readable from any thread.
+ */
 public final class GroupCounts implements GroupEvents {
   private final LongAdder committed = new LongAdder();
   private final LongAdder expired = new LongAdder();
@@ -30,22 +33,22 @@ public final class GroupCounts implements GroupEvents {
     rebalances.increment();
   }
 
-  /** Offsets committed. */
+  /** Returns the number of offsets committed. */
   public long committed() {
     return committed.sum();
   }
 
-  /** Offsets past their retention. */
+  /** Returns the number of offsets that expired. */
   public long expired() {
     return expired.sum();
   }
 
-  /** Offsets deleted by admins. */
+  /** Returns the number of offsets deleted by admin requests. */
   public long deleted() {
     return deleted.sum();
   }
 
-  /** Completed rebalances of classic groups. */
+  /** Returns the number of completed rebalances of classic groups. */
   public long rebalances() {
     return rebalances.sum();
   }

@@ -6,25 +6,26 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The groups that one broker coordinates.
+ * A snapshot of the groups that one broker coordinates.
  *
- * @param states how many are in each state, such as {@code Stable}
- * @param offsetCount how many offsets they have committed; share groups have none
- * @param lags how far they are behind, by group and partition
+ * @param states the number of groups in each state, such as {@code Stable}
+ * @param offsetCount the number of committed offsets; share groups have none
+ * @param lags the lag of each group on each partition
  */
 public record GroupReport(Map<String, Integer> states, int offsetCount, List<GroupLag> lags) {
 
-  /** Who makes reports. */
+  /** Produces snapshots. */
   public interface Source {
     /**
-     * Ask the coordinator, and the leaders of the partitions that its groups read. From any thread.
+     * Collects a snapshot from the coordinator and the leaders of the consumed partitions. May be
+     * called from any thread.
      *
-     * @param report told once, on a thread that has time
+     * @param callback called once, on a thread that may do slow work
      */
     void collect(Consumer<GroupReport> report);
   }
 
-  /** How many groups there are. */
+  /** Returns the total number of groups. */
   public int groupCount() {
     return states.values().stream().mapToInt(Integer::intValue).sum();
   }

@@ -8,9 +8,9 @@ import io.castellan.server.net.Transport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** The broker's port for Prometheus: {@code GET /metrics}. */
+/** Serves the broker's Prometheus metrics at {@code GET /metrics}. */
 public final class MetricsHttp implements HttpService, AutoCloseable {
-  /** The system property that names the port; without it there is none. */
+  /** The system property that sets the port. The endpoint is disabled without it. */
   public static final String PORT_PROPERTY = "castellan.metrics.port";
 
   private static final String PATH = "/metrics";
@@ -24,10 +24,10 @@ public final class MetricsHttp implements HttpService, AutoCloseable {
   private final HttpListener listener;
 
   /**
-   * Listen.
+   * Starts listening.
    *
-   * @param groups asked at every call
-   * @throws IOException when the port cannot be had; its message names the address
+   * @param groups queried on every scrape
+   * @throws IOException if the port cannot be bound; the message names the address
    */
   public MetricsHttp(
       Transport transport,
@@ -40,7 +40,7 @@ public final class MetricsHttp implements HttpService, AutoCloseable {
     this.listener = HttpListener.bind(transport, address, IDLE_MS, this);
   }
 
-  /** Where it listens. */
+  /** Returns the bound address. */
   public InetSocketAddress address() {
     return listener.address();
   }

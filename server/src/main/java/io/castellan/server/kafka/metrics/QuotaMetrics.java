@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What limited clients use, and how long they wait, under the names of stock's beans. */
+/**
+ * Exports quota usage and throttle times to Prometheus, under names derived from Apache Kafka's
+ * MBeans.
+ */
 final class QuotaMetrics {
   private record Use(double perSecond, long heldMs) {}
 
@@ -25,11 +28,11 @@ final class QuotaMetrics {
         (key, uses) -> {
           text.gauge(
               rateName(key),
-              "how much somebody uses of " + key.key() + " a second",
+              "Usage of the " + key.key() + " quota per second",
               samples -> uses.forEach((labels, use) -> samples.accept(labels, use.perSecond)));
           text.gauge(
               group(key) + "throttle_time",
-              "milliseconds that somebody was last made to wait for " + key.key(),
+              "Last throttle time in milliseconds for " + key.key(),
               samples ->
                   uses.forEach((labels, use) -> samples.accept(labels, (double) use.heldMs)));
         });

@@ -8,7 +8,7 @@ import io.castellan.server.metrics.SummaryReading;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** What operators watch of replication, under the names of stock's beans. */
+/** Exports replication metrics to Prometheus, under names derived from Apache Kafka's MBeans. */
 final class ReplicationMetrics {
   private static final String REPLICAS = "kafka_server_replicamanager_";
   private static final String TOPICS = "kafka_server_brokertopicmetrics_";
@@ -17,78 +17,80 @@ final class ReplicationMetrics {
   private ReplicationMetrics() {}
 
   /**
-   * @param all the partitions of this broker
-   * @param sentBytes how much was sent to followers
+   * Adds the metrics.
+   *
+   * @param partitions all partitions on this broker
+   * @param sentBytes the bytes sent to followers
    */
   static void addTo(
       PrometheusText text, ReplicationCounts counts, List<PartitionProxy> all, long sentBytes) {
     led(
         text,
         "underreplicatedpartitions",
-        "partitions led here of which a replica is not in sync",
+        "Partitions led by this broker that have a replica outside the ISR",
         all,
         partition -> partition.role().isUnderReplicated());
     led(
         text,
         "reassigningpartitions",
-        "partitions led here that move to other replicas",
+        "Partitions led by this broker that are being reassigned",
         all,
         partition -> partition.role().isReassigned());
     led(
         text,
         "underminisrpartitioncount",
-        "partitions led here with fewer replicas in sync than min.insync.replicas",
+        "Partitions led by this broker whose ISR is smaller than min.insync.replicas",
         all,
         partition -> spare(partition) < 0);
     led(
         text,
         "atminisrpartitioncount",
-        "partitions led here with just min.insync.replicas in sync",
+        "Partitions led by this broker whose ISR size equals min.insync.replicas",
         all,
         partition -> spare(partition) == 0);
-    counter(text, REPLICAS + "isrshrinks_total", "replicas left an ISR", counts.isrShrinks());
-    counter(text, REPLICAS + "isrexpands_total", "replicas joined an ISR", counts.isrExpansions());
+    counter(text, REPLICAS + "isrshrinks_total", "ISR shrinks", counts.isrShrinks());
+    counter(text, REPLICAS + "isrexpands_total", "ISR expansions", counts.isrExpansions());
     counter(
         text,
         REPLICAS + "failedisrupdates_total",
-        "changes of an ISR that were refused or not answered",
+        "ISR updates that were rejected or got no response",
         counts.isrFailures());
     counter(
         text,
         TOPICS + "replicationbytesin_total",
-        "bytes that came from leaders",
+        "Bytes replicated from leaders",
         counts.bytesIn());
-    counter(text, TOPICS + "replicationbytesout_total", "bytes sent to followers", sentBytes);
+    counter(text, TOPICS + "replicationbytesout_total", "Bytes sent to followers", sentBytes);
     gauge(
         text,
         "kafka_server_replicafetchermanager_maxlag",
-        "records that the slowest follower here lacks",
+        "Maximum lag in records of any follower replica on this broker",
         all.stream().mapToLong(PartitionProxy::lag).max().orElse(0));
     counter(
         text,
         "castellan_committed_records_lost_total",
-        "records cut here that had been committed, after the election of a leader out of sync",
+        "Committed records truncated on this broker after an unclean leader election",
         counts.committedLost());
     counter(
         text,
         "castellan_losses_prevented_total",
-        "times that a replica which may lack records was kept from leading, or from the ISR",
+        "Times that a replica with possible data loss was denied leadership or ISR membership",
         counts.lossesPrevented());
     addElections(text, counts);
   }
 
-  /** What the controller has done about leaders. */
+  /** Adds the controller's leader election counters. */
   private static void addElections(PrometheusText text, ReplicationCounts counts) {
     SummaryReading micros = counts.electionMicros();
     counter(
         text,
         ELECTIONS + "leaderelectionrateandtimems_count",
-        "leaders elected by this broker as the controller",
+        "Leader elections performed by this broker as controller",
         micros.count());
     counter(
         text,
         ELECTIONS + "uncleanleaderelections_total",
-        "of them those that were out of sync, so that records may be lost",
+        "Unclean leader elections, which may have lost records",
         counts.uncleanElections());
   }
 

@@ -1,17 +1,16 @@
 /**
- * What the broker counts, and how it tells: who its clients are, how much comes and goes, what its
- * logs and its cleaner do, in Prometheus' text.
+ * The broker's metrics in the Prometheus text format: clients, traffic, logs, replication and the
+ * log cleaner.
  *
- * <p>The names are those under which the exporters in use show stock's beans ({@code
- * kafka_server_brokertopicmetrics_bytesin_total} for {@code
- * kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec}), so that a dashboard made for stock
- * finds them.
+ * <p>The names are those that common exporters give to Apache Kafka's MBeans, so existing
+ * dashboards work. For example, {@code kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec}
+ * becomes {@code kafka_server_brokertopicmetrics_bytesin_total}.
  *
- * <p>What looks wrong and is right: there are counts and no rates. A rate that a server smooths
- * says less than one that is taken from two readings.
+ * <p>Traffic is exported as counters rather than rates, because a rate computed from two scrapes is
+ * more informative than one smoothed by the server.
  *
- * <p>Rejected: counters for each topic on the way of a request. What a partition has is read off
- * its log when somebody asks.
+ * <p>The request path has no per-topic counters. Partition metrics are read from the logs at scrape
+ * time.
  */
 @NullMarked
 package io.castellan.server.kafka.metrics;

@@ -20,17 +20,16 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 
 /**
- * The controller's words as requests of the versions that every broker of the cluster knows.
+ * Builds the controller's LeaderAndIsr, UpdateMetadata and StopReplica requests in the given API
+ * versions.
  *
- * @param controllerId this broker
  * @param controllerEpoch fences earlier controllers
- * @param versions of the requests
- * @param interBrokerListener the name of the listener by which leaders are reached
+ * @param interBrokerListener the listener through which followers reach leaders
  */
 record ControlRequests(
     int controllerId, int controllerEpoch, ControlVersions versions, String interBrokerListener) {
 
-  /** The first version that lists partitions by topic. */
+  /** The first version that groups partitions by topic. */
   private static final int GROUPED_LEADER_AND_ISR = 2;
 
   private static final int GROUPED_UPDATE_METADATA = 5;
@@ -38,19 +37,19 @@ record ControlRequests(
   private static final int STOP_REPLICA_BY_PARTITION = 3;
   private static final int RECOVERY_STATE = 6;
 
-  /** What stands in the place of a leader when a topic is to be forgotten. */
+  /** The sentinel leader ID that makes a broker remove the partition from its metadata. */
   private static final int LEADER_DURING_DELETION = -2;
 
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-  /** The same, in versions that a broker knows. */
+  /** Returns a builder whose versions are lowered to what the broker supports. */
   ControlRequests knownBy(KnownVersions broker) {
     return new ControlRequests(
         controllerId, controllerEpoch, versions.knownBy(broker), interBrokerListener);
   }
 
-  /** Tell a broker the roles of its replicas. */
+  /** Builds a LeaderAndIsr request. */
   LeaderAndIsr.Request roles(
       BrokerImage to, Outbox.Roles roles, Map<Integer, BrokerImage> liveBrokers) {
     boolean grouped = versions.leaderAndIsr() >= GROUPED_LEADER_AND_ISR;
@@ -107,7 +106,7 @@ record ControlRequests(
             (decision.state().recovering() && versions.leaderAndIsr() >= RECOVERY_STATE ? 1 : 0));
   }
 
-  /** Tell a broker what everyone is to know. */
+  /** Builds an UpdateMetadata request. */
   UpdateMetadata.Request news(
       BrokerImage to, Outbox.News news, Map<Integer, BrokerImage> liveBrokers) {
     List<UpdateMetadata.Request.TopicState> topics = new ArrayList<>();
@@ -151,8 +150,8 @@ record ControlRequests(
   }
 
   /**
-   * The replicas whose brokers are down, or whose disks are. Most often none, of any of thousands
-   * of partitions.
+   * Returns the replicas on offline brokers or in failed log directories. Avoids allocation in the
+   * common case that there are none.
    */
   private static List<Integer> offline(PartitionImage partition, IntPredicate live) {
     for (int replica : partition.replicas()) {
@@ -183,9 +182,9 @@ record ControlRequests(
   }
 
   /**
-   * Tell a broker to stop replicas.
+   * Builds a StopReplica request.
    *
-   * @param stops which all delete or all keep the logs
+   * @param stops replicas that either all delete or all keep their logs
    */
   StopReplica.Request stops(BrokerImage to, Collection<ControllerOutput.StopReplica> stops) {
     Map<String, StopReplica.Request.TopicState> byPartition = new LinkedHashMap<>();

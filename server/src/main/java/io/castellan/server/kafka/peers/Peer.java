@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One other broker, as the controller speaks to it: one request at a time, repeated until it is
- * answered or the broker is gone. Owned by the controller lane.
+ * The controller's channel to one other broker. It sends one request at a time and retries it until
+ * the broker responds or is gone. Owned by the controller lane.
  */
 final class Peer {
   private static final Logger log = LoggerFactory.getLogger(Peer.class);
@@ -38,7 +38,9 @@ final class Peer {
   private BrokerLink link;
   private Pulse pulse;
 
-  /** In the versions that the broker knows; null until it has said which. */
+  /**
+   * Builds requests in the versions that the broker supports. Null until they have been negotiated.
+   */
   private @Nullable ControlRequests requests;
 
   private boolean busy;
@@ -46,9 +48,9 @@ final class Peer {
   private boolean gone;
 
   /**
-   * Begins to speak to a broker.
+   * Opens the channel.
    *
-   * @param patienceMs how long it may take to listen
+   * @param startupGraceMs how long the broker may take to start listening
    */
   Peer(
       BrokerImage broker,
@@ -73,7 +75,7 @@ final class Peer {
     return new Pulse(
         link,
         lane,
-        patienceMs, // and no longer: who cannot be told that it leads had better not
+        patienceMs, // Bounded, because an unreachable broker should not stay leader.
         new Pulse.Outcomes() {
           @Override
           public void onGone() {
@@ -87,12 +89,12 @@ final class Peer {
         });
   }
 
-  /** The broker in this life of its: with the epoch that it has now. */
+  /** Returns the broker's registration, including its epoch. */
   BrokerImage broker() {
     return broker;
   }
 
-  /** It listens elsewhere now; what was under way is sent again there. */
+  /** Switches to the broker's new endpoint. A request in flight is resent there. */
   void onMoved(BrokerImage moved, BrokerLink there) {
     boolean wasGone = pulse.isGone();
     pulse.end();
@@ -101,8 +103,8 @@ final class Peer {
     link = there;
     pulse = pulse(0);
     if (wasGone) {
-      // The new pulse does not know that, and would never tell that the broker is back. Not at
-      // once: the controller is in the midst of telling what it has decided.
+      // The new probe does not know that the broker was down, so report the recovery here. Defer
+      // it, because the controller is in the middle of executing an output.
       lane.execute(
           () -> {
             if (!gone) {
@@ -112,12 +114,15 @@ final class Peer {
     }
   }
 
-  /** Whether what is in this outbox is for the broker in the life that we speak to. */
+  /**
+   * Returns whether this channel serves the given queue, which is replaced when the broker
+   * restarts.
+   */
   boolean hasOutbox(@Nullable Outbox other) {
     return outbox == other;
   }
 
-  /** Send the next word unless one is under way. */
+  /** Sends the next queued request unless one is in flight. */
   void speak() {
     Outbox.Word word = busy || gone ? null : outbox.next();
     if (word != null) {
@@ -126,14 +131,14 @@ final class Peer {
     }
   }
 
-  /** The broker is gone, or we are the controller no more. */
+  /** Closes the channel because the broker is gone or the controller has resigned. */
   void close() {
     gone = true;
     pulse.end();
     link.close();
   }
 
-  /** Find out which versions the broker knows, then send what waits for that. */
+  /** Fetches the broker's supported API versions and then sends the request. */
   private void introduce(Outbox.Word word) {
     KnownVersions.ask(
         link,
@@ -187,9 +192,10 @@ final class Peer {
   }
 
   /**
-   * Send a word until it is answered.
+   * Sends a request and retries until it gets a response.
    *
-   * @param reader makes of the answer, which lives only while it is read, what is to be done
+   * @param responseReader extracts a task for the lane from the response, which is valid only
+   *     during the call
    */
   private <Q extends Record, R extends Record> void send(
       Outbox.Word word,
@@ -233,7 +239,11 @@ final class Peer {
     }
     if (!failing) {
       failing = true;
-      log.warn("broker not told broker={} request={} reason={}", broker.id(), api, reason);
+      log.warn(
+          "Controller request failed, retrying broker={} request={} reason={}",
+          broker.id(),
+          api,
+          reason);
     }
     var unused =
         lane.schedule(
@@ -255,7 +265,7 @@ final class Peer {
                 errors.put(
                     new TopicPartition(one.topicName(), one.partitionIndex()),
                     ErrorCode.forCode(one.errorCode())));
-    // Since version 5 topics are named by their ids alone.
+    // Since version 5, topics are identified only by ID.
     Map<Uuid, String> names = new HashMap<>();
     roles
         .decisions()
@@ -297,12 +307,16 @@ final class Peer {
   }
 
   /**
-   * Whether the whole request was heeded. When it was not, the broker has another epoch or knows a
-   * later controller, and we shall learn of either from ZooKeeper.
+   * Returns whether the request as a whole succeeded. If not, the broker has a new epoch or knows a
+   * newer controller, and ZooKeeper will report either.
    */
   private boolean check(ApiKey api, ErrorCode error) {
     if (error != ErrorCode.NONE) {
-      log.warn("broker refused broker={} request={} error={}", broker.id(), api, error);
+      log.warn(
+          "Broker rejected a controller request broker={} request={} error={}",
+          broker.id(),
+          api,
+          error);
     }
     return error == ErrorCode.NONE;
   }

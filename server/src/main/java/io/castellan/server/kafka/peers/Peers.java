@@ -22,47 +22,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All live brokers but this one, to whom an elected controller tells what it decided: their
- * replicas their roles, and everyone who leads. Lives from an election to the resignation. Owned by
- * the controller lane.
+ * Sends the controller's LeaderAndIsr, UpdateMetadata and StopReplica requests to all other live
+ * brokers. An instance lives from election to resignation. Owned by the controller lane.
  */
 public final class Peers {
   private static final Logger log = LoggerFactory.getLogger(Peers.class);
 
-  /** Told what brokers answered, on the controller lane. */
+  /** Receives the brokers' responses on the controller lane. */
   public interface Outcomes {
     /**
-     * A broker was told the roles of its replicas.
+     * Handles a LeaderAndIsr response.
      *
-     * @param errors its answer; a partition that is missing there took its role
+     * @param errors the error codes by partition; a missing partition succeeded
      */
     void onRoles(
         int brokerId, List<PartitionDecision> decisions, Map<TopicPartition, ErrorCode> errors);
 
     /**
-     * A broker was told to stop replicas.
+     * Handles a StopReplica response.
      *
-     * @param errors its answer; a partition that is missing there has stopped
+     * @param errors the error codes by partition; a missing partition succeeded
      */
     void onStopped(int brokerId, List<StopReplica> stops, Map<TopicPartition, ErrorCode> errors);
 
     /**
-     * A broker's process has ended, though its session has not; or it has not after all.
+     * Reports that a broker's process is down although its session has not expired, or that it is
+     * reachable again.
      *
-     * @param gone which of the two
+     * @param gone true if the broker is down
      */
     void onPulse(int brokerId, boolean gone);
   }
 
   /**
-   * How to speak.
+   * The config of the controller's channels.
    *
-   * @param controllerId this broker, which is not spoken to
+   * @param controllerId this broker, which gets no channel
    * @param controllerEpoch fences earlier controllers
-   * @param interBrokerListener the name of the listener by which followers reach their leaders
-   * @param controlListener the name of the listener by which controllers reach their brokers, but
-   *     for those that have none of that name yet
-   * @param link for the links
+   * @param interBrokerListener the listener through which followers reach leaders
+   * @param controlListener the listener through which the controller reaches brokers; for a broker
+   *     without it, the inter-broker listener is used
    */
   public record Settings(
       int controllerId,
@@ -77,7 +76,7 @@ public final class Peers {
     }
   }
 
-  /** Stock brokers, newer ones at least, are registered some time before they listen. */
+  /** Recent Apache Kafka brokers register some time before they accept connections. */
   private static final int TIME_TO_LISTEN_MS = 5_000;
 
   private final Settings settings;
@@ -89,7 +88,7 @@ public final class Peers {
   private final Map<Integer, Peer> peers = new TreeMap<>();
   private boolean begun;
 
-  /** Nobody is known at first. */
+  /** Creates a manager without channels. */
   public Peers(Settings settings, BrokerLinks links, Outcomes outcomes, Lane lane) {
     this.settings = settings;
     this.links = links;
@@ -104,7 +103,7 @@ public final class Peers {
             settings.interBrokerListener());
   }
 
-  /** Tell the others their part of what was decided. */
+  /** Queues and sends each broker's part of a controller output. */
   public void tell(ControllerOutput output) {
     outboxes.add(output);
     if (output.delta().brokers() != null) {
@@ -115,7 +114,7 @@ public final class Peers {
     peers.values().forEach(Peer::speak);
   }
 
-  /** We are the controller no more: what was not told, another will tell. */
+  /** Closes all channels on resignation. The next controller sends whatever is still queued. */
   public void close() {
     peers.values().forEach(Peer::close);
     peers.clear();
@@ -134,8 +133,8 @@ public final class Peers {
     BrokerEndpoint endpoint = settings.endpoint(broker);
     if (endpoint == null) {
       log.error(
-          "broker {}: no listener {} (expected: that of inter.broker.listener.name, which all"
-              + " brokers share); it is told nothing",
+          "Cannot send controller requests to broker {} because it has no listener named {}. Every"
+              + " broker must have the listener in inter.broker.listener.name",
           id,
           settings.interBrokerListener());
       return;
@@ -152,7 +151,8 @@ public final class Peers {
               outboxes::live,
               outcomes,
               lane,
-              begun ? TIME_TO_LISTEN_MS : 0)); // those that were there before us listen
+              // Brokers registered before this controller are already listening.
+              begun ? TIME_TO_LISTEN_MS : 0));
     } else if (!endpoint.equals(settings.endpoint(known.broker()))) {
       known.onMoved(broker, links.to(endpoint, settings.link()));
     }

@@ -7,26 +7,25 @@ import io.castellan.server.kafka.interbroker.Reply;
 import io.castellan.server.lane.Lane;
 
 /**
- * Whether a broker's process lives. Owned by a lane.
+ * Detects that a broker's process is down before its ZooKeeper session expires. Owned by a lane.
  *
- * <p>One that is killed takes its connections with it at once, and its machine refuses new ones,
- * while its session in ZooKeeper lasts for as long as it might have been silent. Others may lead in
- * its place that much sooner. To be mistaken is harmless, as it is with a session that expires:
- * epochs fence who lives after all.
+ * <p>When a process is killed, its connections close at once and its host refuses new ones, while
+ * its session lasts until the timeout. Detecting this moves leadership that much sooner. A false
+ * positive is as harmless as a session expiry, because epochs fence a broker that is still alive.
  */
 public final class Pulse {
-  /** One refusal may be that of a broker which is about to listen. */
+  /** A single refusal may come from a broker that is just about to listen. */
   private static final int REFUSALS = 2;
 
   private static final int PAUSE_MS = 50;
   private static final int LONG_PAUSE_MS = 500;
 
-  /** Told of changes, on the lane. */
+  /** Receives liveness changes on the lane. */
   public interface Outcomes {
-    /** Nobody listens there any more. */
+    /** Called when the broker refuses connections. */
     void onGone();
 
-    /** Somebody does again, in the same life as before for all that is known. */
+    /** Called when the broker responds again, as far as is known without having restarted. */
     void onBack();
   }
 
@@ -34,7 +33,10 @@ public final class Pulse {
   private final Lane lane;
   private final Outcomes outcomes;
 
-  /** Until then somebody who has never answered may refuse us; by {@link Lane#clock()}. */
+  /**
+   * Until this time on {@link Lane#clock()}, refusals are ignored if the broker has never
+   * responded.
+   */
   private final long patientUntilMs;
 
   private boolean known;
@@ -43,11 +45,11 @@ public final class Pulse {
   private boolean ended;
 
   /**
-   * Begins to feel it.
+   * Starts probing.
    *
-   * @param patienceMs for how long a broker does not count as gone that has never answered us;
-   *     {@link Long#MAX_VALUE} for ever, since who has a wrong address of a sound one must not
-   *     believe that it has ended
+   * @param startupGraceMs how long a broker that has never responded is not considered down; {@link
+   *     Long#MAX_VALUE} for no limit, so that a wrong address cannot make a healthy broker look
+   *     dead
    */
   public Pulse(BrokerLink link, Lane lane, long patienceMs, Outcomes outcomes) {
     this.patientUntilMs =
@@ -59,12 +61,12 @@ public final class Pulse {
     feel();
   }
 
-  /** Whether nobody listens there, as was told last. */
+  /** Returns whether the broker is currently considered down. */
   boolean isGone() {
     return refusals >= REFUSALS;
   }
 
-  /** Nothing is told any more. */
+  /** Stops probing and reporting. */
   public void end() {
     ended = true;
   }
@@ -92,7 +94,7 @@ public final class Pulse {
 
           @Override
           public void onFailure(String reason) {
-            lane.execute(() -> feelIn(LONG_PAUSE_MS)); // which says nothing
+            lane.execute(() -> feelIn(LONG_PAUSE_MS)); // Other failures are inconclusive.
           }
         });
   }

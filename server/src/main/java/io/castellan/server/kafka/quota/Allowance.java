@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.quota;
 
-/** What somebody has used of one limit. Any thread. */
+/** Tracks one entity's usage of one quota. Thread-safe. */
 final class Allowance {
   private final WindowedRate rate;
   private final TokenBucket bucket;
@@ -17,9 +17,9 @@ final class Allowance {
   }
 
   /**
-   * Use some of it.
+   * Records usage.
    *
-   * @return how long to wait for it, in milliseconds
+   * @return the resulting throttle time in milliseconds
    */
   long use(double amount, double limit, long nowMs) {
     usedMs = nowMs;
@@ -31,17 +31,17 @@ final class Allowance {
     return overMs(limit, nowMs);
   }
 
-  /** How long to wait until more may be used. */
+  /** Returns the time until the usage is within the quota again. */
   long overMs(double limit, long nowMs) {
     return inTokens ? bucket.msUntilPaid(limit, nowMs) : rate.msUntil(limit, nowMs);
   }
 
-  /** Give back what was not used after all. */
+  /** Reverts usage that was recorded but did not happen. */
   void giveBack(double amount, long nowMs) {
     rate.add(-amount, nowMs);
   }
 
-  /** Somebody was made to wait. */
+  /** Remembers the throttle time that was applied. */
   void onHeld(long ms) {
     heldMs = ms;
   }
@@ -50,12 +50,12 @@ final class Allowance {
     return rate.perSecond(nowMs);
   }
 
-  /** What may still be used at once, where that is counted. */
+  /** Returns the tokens available, or 0 if this quota has no token bucket. */
   double tokens(long nowMs) {
     return inTokens ? bucket.tokens(lastLimit, nowMs) : 0;
   }
 
-  /** For how long somebody was last made to wait. */
+  /** Returns the most recent throttle time. */
   long heldMs() {
     return heldMs;
   }

@@ -10,12 +10,12 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds clients to their limits: counts what they use, and says how long they have to wait. Any
- * thread. Costs a look at a field where nobody is limited.
+ * Enforces client quotas: records usage and computes throttle times. Thread-safe. Without quotas, a
+ * call costs only a field read.
  */
 public final class ClientQuotas {
   /**
-   * Over which times usage is measured.
+   * The windows over which usage is measured.
    *
    * @param windows {@code quota.window.num}
    * @param windowMs {@code quota.window.size.seconds}
@@ -23,18 +23,18 @@ public final class ClientQuotas {
    * @param mutationWindowMs {@code controller.quota.window.size.seconds}
    */
   public record Settings(int windows, long windowMs, int mutationWindows, long mutationWindowMs) {
-    /** Stock's defaults. */
+    /** Apache Kafka's defaults. */
     public static final Settings DEFAULT = new Settings(11, 1000, 11, 1000);
   }
 
-  /** Told what somebody uses of a limit. */
+  /** Receives the usage of each quota entity. */
   public interface Reader {
     /**
-     * One limit of somebody who has used some of it lately.
+     * Accepts an entity's recent usage of one quota.
      *
-     * @param perSecond how much of it
-     * @param tokens how much more he may use at once, where stock counts in tokens; else 0
-     * @param heldMs for how long he was last made to wait
+     * @param perSecond the measured rate
+     * @param tokens the tokens available for a token bucket quota, otherwise 0
+     * @param throttleMs the most recent throttle time
      */
     void accept(QuotaKey key, QuotaEntity whose, double perSecond, double tokens, long heldMs);
   }
@@ -46,13 +46,13 @@ public final class ClientQuotas {
     }
   }
 
-  /** Beyond so many, those that are not used any more are looked for when new ones come. */
+  /** Above this number of sensors, creating one triggers the eviction of idle ones. */
   private static final int MANY = 1024;
 
-  /** Stands for the client ids that came when there was no memory for more. */
+  /** The shared client ID for clients that arrive after the sensor memory is exhausted. */
   static final String OTHER_CLIENTS = "<others>";
 
-  /** An estimate of the heap that an allowance takes without its client id. */
+  /** Estimated heap size of a sensor, excluding its client ID. */
   private static final int ALLOWANCE_BYTES = 512;
 
   private final long maxBytes;
@@ -68,15 +68,19 @@ public final class ClientQuotas {
   private volatile long lookedMs;
 
   /**
-   * @param fallback the limits of each client id for which the cluster has none
-   * @param clock for the rates
+   * Creates the manager.
+   *
+   * @param defaultQuotas the quotas for each client ID that has none in the cluster config
    */
   public ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock) {
     this(settings, fallback, clock, Runtime.getRuntime().maxMemory() / 32);
   }
 
   /**
-   * @param maxBytes the heap for allowances; clients choose their ids, so there is no end of them
+   * Creates the manager with a memory limit.
+   *
+   * @param maxBytes the heap available for sensors, which must be bounded because clients choose
+   *     their IDs
    */
   ClientQuotas(Settings settings, Map<QuotaKey, Double> fallback, Clock clock, long maxBytes) {
     this.maxBytes = maxBytes;
@@ -87,12 +91,12 @@ public final class ClientQuotas {
     this.exempt = new WindowedRate(settings.windows, settings.windowMs, clock.monotonicMs());
   }
 
-  /** Nobody is limited. */
+  /** Returns a manager without quotas. */
   public static ClientQuotas none() {
     return new ClientQuotas(Settings.DEFAULT, Map.of(), Clock.SYSTEM);
   }
 
-  /** Other limits from now on. */
+  /** Replaces the quotas from the cluster config. */
   public void update(QuotaRules ofCluster) {
     QuotaRules changed = ofCluster.above(fallback);
     rules = changed;
@@ -100,26 +104,26 @@ public final class ClientQuotas {
   }
 
   /**
-   * Who the hosts are that have limits by their names.
+   * Sets the resolved addresses of the hosts that have quotas by name.
    *
-   * @param known their names by their addresses
+   * @param known the host names by address
    */
   public void know(Map<InetAddress, String> known) {
     hosts = known;
   }
 
-  /** Whether anybody at all is limited in this. */
+  /** Returns whether any entity has a quota of this type. */
   public boolean limit(QuotaKey key) {
     return rules.limit(key);
   }
 
   /**
-   * A user's client has used something.
+   * Records a client's usage.
    *
-   * @param user who has proved to be it
-   * @param client the client's name for itself
-   * @param amount how much; 0 only asks
-   * @return how long the client has to wait, in milliseconds
+   * @param user the authenticated principal's name
+   * @param client the client ID
+   * @param amount the usage; 0 only checks the quota
+   * @return the throttle time in milliseconds
    */
   public int use(QuotaKey key, String user, String client, double amount) {
     QuotaRules now = rules;
@@ -136,14 +140,14 @@ public final class ClientQuotas {
     if (waitMs <= 0) {
       return 0;
     }
-    // As in stock: threads' time is a matter of moments, and is not made up for over minutes.
+    // As in Apache Kafka, request time throttling is capped at one window.
     long boundMs = key == QuotaKey.REQUEST_PERCENTAGE ? settings.windowMs : Integer.MAX_VALUE;
     long heldMs = Math.min(waitMs, boundMs);
     allowance.onHeld(heldMs);
     return (int) heldMs;
   }
 
-  /** What was counted as used was not used after all. */
+  /** Reverts usage that was recorded but did not happen. */
   public void giveBack(QuotaKey key, String user, String client, double amount) {
     Limit limit = rules.find(key, user, client);
     if (limit != null) {
@@ -152,7 +156,9 @@ public final class ClientQuotas {
     }
   }
 
-  /** The most that a client can use at once without having to wait in any case. */
+  /**
+   * Returns the largest amount that a client can use at once without being throttled for certain.
+   */
   public long mostAtOnce(QuotaKey key, String user, String client) {
     QuotaRules now = rules;
     Limit limit = now.limit(key) ? now.find(key, user, client) : null;
@@ -162,10 +168,10 @@ public final class ClientQuotas {
   }
 
   /**
-   * A connection has come from an address.
+   * Records a new connection against the per-IP creation rate.
    *
-   * @return 0 when it may stay; else how long to leave it unanswered before it is closed, in
-   *     milliseconds, and it is not counted
+   * @return 0 if the connection is allowed; otherwise the delay in milliseconds before it is
+   *     closed, in which case it is not counted
    */
   public long connect(InetAddress address) {
     QuotaRules now = rules;
@@ -184,7 +190,7 @@ public final class ClientQuotas {
     return Math.min(waitMs, settings.windowMs);
   }
 
-  /** Tell who uses how much. */
+  /** Passes the current usage of every tracked entity to the visitor. */
   public void read(Reader reader) {
     long nowMs = clock.monotonicMs();
     allowances.forEach(
@@ -197,22 +203,28 @@ public final class ClientQuotas {
                 allowance.heldMs()));
   }
 
-  /** A connection is not read from for a while, because of a limit; {@code by} is -1 at the end. */
+  /**
+   * Adjusts the number of throttled connections: {@code delta} is 1 when throttling starts and -1
+   * when it ends.
+   */
   public void onHeld(QuotaKey key, int by) {
     held.merge(key, by, Integer::sum);
   }
 
-  /** How many connections are not read from now because of a limit. */
+  /** Returns the number of connections currently throttled by this quota type. */
   public int heldCount(QuotaKey key) {
     return held.getOrDefault(key, 0);
   }
 
-  /** A broker has used threads' time, which no limit holds back. */
+  /** Records request time used by other brokers, which is exempt from quotas. */
   public void useExempt(double percent) {
     exempt.add(percent, clock.monotonicMs());
   }
 
-  /** How much of a thread's time brokers use, in hundredths, where anybody's is limited. */
+  /**
+   * Returns the exempt request time as a percentage of one thread. Measured only if a request quota
+   * is set.
+   */
   public double exemptPercent() {
     return exempt.perSecond(clock.monotonicMs());
   }
@@ -255,7 +267,7 @@ public final class ClientQuotas {
         nowMs);
   }
 
-  /** Who has used nothing for so long begins anew as he would have gone on. */
+  /** Removes sensors that have been idle so long that a new one would behave the same. */
   private void forgetIdle(long nowMs) {
     long keptMs =
         Math.max(

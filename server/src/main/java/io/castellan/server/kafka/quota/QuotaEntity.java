@@ -3,23 +3,23 @@ package io.castellan.server.kafka.quota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a limit is for: a user, a client by its name for itself, both together, or an address.
+ * The entity that a quota applies to: a user, a client ID, both together, or an IP address.
  *
- * @param user a name, {@link #DEFAULT}, or null
- * @param client likewise
- * @param address likewise; only by itself
+ * @param user a name, {@link #DEFAULT} or null
+ * @param client a client ID, {@link #DEFAULT} or null
+ * @param address an address, {@link #DEFAULT} or null; never combined with the others
  */
 public record QuotaEntity(
     @Nullable String user, @Nullable String client, @Nullable String address) {
-  /** Everybody without a limit of his own. */
+  /** The name of the default entity, which covers all that have no quota of their own. */
   public static final String DEFAULT = "<default>";
 
-  /** A user, a client, or both. */
+  /** Returns the entity for a user, a client ID, or both. */
   public static QuotaEntity of(@Nullable String user, @Nullable String client) {
     return new QuotaEntity(user, client, null);
   }
 
-  /** An address. */
+  /** Returns the entity for an IP address. */
   public static QuotaEntity ofAddress(String address) {
     return new QuotaEntity(null, null, address);
   }

@@ -2,23 +2,20 @@ package io.castellan.server.kafka.quota;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * What can be limited, by the names under which the limits are stored, in the order in which stock
- * tells them.
- */
+/** The client quota types with their config keys, in the order in which Apache Kafka lists them. */
 public enum QuotaKey {
-  /** Bytes of records sent a second. */
+  /** Bytes fetched per second. */
   CONSUMER_BYTE_RATE("consumer_byte_rate", Long.class),
-  /** Hundredths of one thread's time; it may be more than a hundred of them. */
+  /** Percentage of one thread's time, which may exceed 100. */
   REQUEST_PERCENTAGE("request_percentage", Double.class),
-  /** Bytes of produce requests a second. */
+  /** Bytes produced per second. */
   PRODUCER_BYTE_RATE("producer_byte_rate", Long.class),
-  /** Partitions that are created or deleted a second. */
+  /** Partitions created or deleted per second. */
   CONTROLLER_MUTATION_RATE("controller_mutation_rate", Double.class),
-  /** Connections from one address that are accepted a second. */
+  /** Connections accepted per second from one IP address. */
   CONNECTION_CREATION_RATE("connection_creation_rate", Integer.class);
 
-  /** By how much a whole number may miss itself in binary fractions. */
+  /** The tolerance for treating a double as an integer. */
   private static final double EPSILON = 1e-6;
 
   private final String key;
@@ -29,17 +26,17 @@ public enum QuotaKey {
     this.type = type;
   }
 
-  /** The name in settings. */
+  /** Returns the config key. */
   public String key() {
     return key;
   }
 
-  /** Whether it is a limit of addresses, and not of users and clients. */
+  /** Returns whether this quota applies to IP addresses rather than to users and clients. */
   public boolean isOfAddresses() {
     return this == CONNECTION_CREATION_RATE;
   }
 
-  /** The limit of that name; null when there is none. */
+  /** Returns the type with this config key, or null. */
   public static @Nullable QuotaKey of(String name) {
     for (QuotaKey each : values()) {
       if (each.key.equals(name)) {
@@ -50,9 +47,10 @@ public enum QuotaKey {
   }
 
   /**
-   * How a limit is stored.
+   * Formats a quota value for storage.
    *
-   * @throws IllegalArgumentException in stock's words, when it should be a whole number and is not
+   * @throws IllegalArgumentException with Apache Kafka's message if the value must be an integer
+   *     and is not
    */
   public String text(double limit) {
     if (type == Double.class) {

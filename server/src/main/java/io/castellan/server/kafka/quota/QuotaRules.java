@@ -11,23 +11,26 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** All limits at one moment, and which of them holds for whom. Immutable. */
+/**
+ * An immutable snapshot of all client quotas, which resolves the quota that applies to a client.
+ */
 public final class QuotaRules {
-  /** Nobody is limited. */
+  /** The snapshot without quotas. */
   public static final QuotaRules NONE = new QuotaRules(Map.of());
 
   /**
-   * The limit that holds for somebody.
+   * The quota that applies to a client.
    *
-   * @param whose who shares it: all of a user's clients use up the limit of the user
-   * @param limit how much a second
+   * @param entity the entity that shares it; for example, all of a user's clients share a user
+   *     quota
+   * @param limit the allowed amount per second
    */
   public record Limit(QuotaEntity whose, double limit) {}
 
   private final Map<QuotaEntity, Map<QuotaKey, Double>> limits;
   private final Set<QuotaKey> limited = EnumSet.noneOf(QuotaKey.class);
 
-  /** Connections a second by address, in the one form that Java writes, or by a host's name. */
+  /** Connection rate quotas by canonical address or host name. */
   private final Map<String, Double> byAddress = new HashMap<>();
 
   private QuotaRules(Map<QuotaEntity, Map<QuotaKey, Double>> limits) {
@@ -42,11 +45,7 @@ public final class QuotaRules {
         });
   }
 
-  /**
-   * The limits among stored settings.
-   *
-   * @param configs all settings of entities
-   */
+  /** Extracts the quotas from entity configs. */
   public static QuotaRules of(Map<QuotaEntity, Map<String, String>> configs) {
     Map<QuotaEntity, Map<QuotaKey, Double>> limits = new HashMap<>();
     configs.forEach(
@@ -68,14 +67,14 @@ public final class QuotaRules {
             try {
               found.put(key, Double.valueOf(text.strip()));
             } catch (NumberFormatException somebodyElsesValue) {
-              // No limit can be read out of it; it stays where it is.
+              // Ignore a value that is not a number.
             }
           }
         });
     return found;
   }
 
-  /** The same, with limits for each client id that has no other. */
+  /** Returns a snapshot with default quotas for client IDs that have no other. */
   QuotaRules above(Map<QuotaKey, Double> fallback) {
     if (fallback.isEmpty()) {
       return this;
@@ -88,21 +87,21 @@ public final class QuotaRules {
     return new QuotaRules(Map.copyOf(all));
   }
 
-  /** Whether anybody at all is limited in this. */
+  /** Returns whether any entity has a quota of this type. */
   public boolean limit(QuotaKey key) {
     return limited.contains(key);
   }
 
-  /** Everybody's limits. */
+  /** Returns all quotas by entity. */
   public Map<QuotaEntity, Map<QuotaKey, Double>> all() {
     return limits;
   }
 
   /**
-   * The limit of a user's client, the most exact that there is, in stock's order; null for none.
+   * Returns the most specific quota for a client, in Apache Kafka's order of precedence, or null.
    *
-   * @param user who has proved to be it
-   * @param client the client's name for itself
+   * @param user the authenticated principal's name
+   * @param client the client ID
    */
   public @Nullable Limit find(QuotaKey key, String user, String client) {
     String any = QuotaEntity.DEFAULT;
@@ -118,22 +117,22 @@ public final class QuotaRules {
     return found != null ? found : at(key, QuotaEntity.of(null, any), byName);
   }
 
-  /** The hosts that have limits by their names, of which only the name service knows who it is. */
+  /** Returns the host names that have quotas and must be resolved through DNS. */
   public Set<String> hosts() {
     Set<String> hosts = new HashSet<>(byAddress.keySet());
     hosts.removeIf(name -> name.equals(QuotaEntity.DEFAULT) || isAddress(name));
     return hosts;
   }
 
-  /** Whether a text is an address, and no host's name. */
+  /** Returns whether the text is an IP address rather than a host name. */
   public static boolean isAddress(String text) {
     return NetUtil.createByteArrayFromIpAddressString(text) != null;
   }
 
   /**
-   * How many connections a second an address may make; null for any number.
+   * Returns the connection rate quota of an address, or null.
    *
-   * @param host the one of {@link #hosts} that has this address, if any
+   * @param host the name in {@link #hosts()} that resolves to this address, if any
    */
   public @Nullable Limit ofAddress(InetAddress address, @Nullable String host) {
     String own = address.getHostAddress();
@@ -143,7 +142,7 @@ public final class QuotaRules {
     return found == null ? null : new Limit(QuotaEntity.ofAddress(own), found);
   }
 
-  /** {@code ::1} and {@code 0:0:0:0:0:0:0:1} are one address. */
+  /** Normalizes an address, so that {@code ::1} and {@code 0:0:0:0:0:0:0:1} are equal. */
   private static String plain(@Nullable String address) {
     byte[] bytes = address == null ? null : NetUtil.createByteArrayFromIpAddressString(address);
     try {

@@ -4,12 +4,12 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Tokens that flow in at a rate and are taken by what is done (KIP-599). As many as have gathered
- * may be taken at once, and the last taker may leave a debt, which all wait for. Any thread; the
- * time is told.
+ * A token bucket for controller mutation quotas (KIP-599). All accumulated tokens may be taken at
+ * once, and the last request may overdraw the bucket, which throttles everyone who shares it.
+ * Thread-safe; the caller supplies the time.
  */
 final class TokenBucket {
-  /** How many tokens there are, or are owed, and since when none have flowed in. */
+  /** The token count, negative if overdrawn, and the time of the last refill. */
   private record Level(double tokens, long sinceMs) {
     Level at(double perSecond, double burst, long nowMs) {
       double gained = Math.max(0, nowMs - sinceMs) * perSecond / 1000;
@@ -21,16 +21,16 @@ final class TokenBucket {
   private final AtomicReference<Level> level;
 
   /**
-   * A full bucket.
+   * Creates a full bucket.
    *
-   * @param burstSeconds the tokens of how many seconds may gather
+   * @param burstSeconds the capacity, in seconds' worth of tokens
    */
   TokenBucket(double burstSeconds, double perSecond, long nowMs) {
     this.burstSeconds = burstSeconds;
     this.level = new AtomicReference<>(new Level(burstSeconds * perSecond, nowMs));
   }
 
-  /** Take some, though it be more than there are. */
+  /** Takes tokens, even if that overdraws the bucket. */
   void take(double tokens, double perSecond, long nowMs) {
     level.updateAndGet(
         before -> {
@@ -39,14 +39,14 @@ final class TokenBucket {
         });
   }
 
-  /** How many there are; less than none when some are owed. */
+  /** Returns the token count, which is negative if the bucket is overdrawn. */
   double tokens(double perSecond, long nowMs) {
     return Objects.requireNonNull(level.get())
         .at(perSecond, burstSeconds * perSecond, nowMs)
         .tokens;
   }
 
-  /** How long until nothing is owed. */
+  /** Returns the time until the bucket is no longer overdrawn. */
   long msUntilPaid(double perSecond, long nowMs) {
     Level now = Objects.requireNonNull(level.get()).at(perSecond, burstSeconds * perSecond, nowMs);
     return now.tokens >= 0

@@ -4,18 +4,18 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * How much of something there is a second, over the last windows of time. Any thread; the time is
- * told.
+ * Measures a rate per second over a sliding set of time windows. Thread-safe; the caller supplies
+ * the time.
  *
- * <p>As in stock, the windows that lie before the first amount count as empty ones, so that a limit
- * begins with as much as all of them may have.
+ * <p>As in Apache Kafka, the windows before the first sample count as empty, so a new client can
+ * use the quota of all windows at once.
  */
 public final class WindowedRate {
 
-  /** Longer than anybody waits, and a whole number of milliseconds. */
+  /** An upper bound on computed delays that fits in a long. */
   static final double MAX_MS = 1e12;
 
-  /** Amounts by window; the last is the one that has begun at {@code begunMs}. */
+  /** The amounts per window. The last window started at {@code windowStartMs}. */
   private record Measured(long begunMs, double[] windows) {
     Measured at(long nowMs, long windowMs) {
       long passed = (nowMs - begunMs) / windowMs;
@@ -48,26 +48,28 @@ public final class WindowedRate {
   private final AtomicReference<Measured> measured;
 
   /**
-   * @param windows how many there are
-   * @param windowMs how long each is
+   * Creates an empty rate.
+   *
+   * @param windows the number of windows
+   * @param windowMs the length of each window
    */
   public WindowedRate(int windows, long windowMs, long nowMs) {
     this.windowMs = windowMs;
     this.measured = new AtomicReference<>(new Measured(nowMs, new double[windows]));
   }
 
-  /** There has been more; or less, when an amount is taken back. */
+  /** Records an amount. A negative amount reverts an earlier one. */
   public void add(double amount, long nowMs) {
     measured.updateAndGet(before -> before.at(nowMs, windowMs).plus(amount));
   }
 
-  /** How much there was a second. */
+  /** Returns the current rate. */
   public double perSecond(long nowMs) {
     Measured now = Objects.requireNonNull(measured.get()).at(nowMs, windowMs);
     return now.sum() * 1000.0 / over(now, nowMs);
   }
 
-  /** How long it takes without anything until there was no more than this a second. */
+  /** Returns the idle time needed for the rate to fall to the given value. */
   public long msUntil(double perSecond, long nowMs) {
     Measured now = Objects.requireNonNull(measured.get()).at(nowMs, windowMs);
     double overMs = over(now, nowMs);

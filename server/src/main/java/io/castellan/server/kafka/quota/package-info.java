@@ -1,12 +1,12 @@
 /**
- * What clients may use of a broker (KIP-13, KIP-124, KIP-599, KIP-612): which limit holds for whom,
- * how much was used, and how long somebody has to wait.
+ * Client quotas (KIP-13, KIP-124, KIP-599, KIP-612): which quota applies to a client, how much it
+ * has used, and how long it is throttled.
  *
- * <p>Where no limit is set, nothing is measured. Limits are a broker's own: a client that uses two
- * brokers may use as much of each.
+ * <p>Nothing is measured unless a quota is set. Quotas apply per broker, so a client may use the
+ * full quota on each.
  *
- * <p>What looks wrong and is right: what is over a limit is served all the same, and the client
- * waits afterwards. So one request may be larger than the limit, as it must be if it cannot be cut.
+ * <p>A request that exceeds the quota is still served, and the client is throttled afterwards. A
+ * single request, which cannot be split, may therefore be larger than the quota.
  */
 @NullMarked
 package io.castellan.server.kafka.quota;

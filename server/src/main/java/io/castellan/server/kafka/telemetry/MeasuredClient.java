@@ -8,21 +8,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One client, with what it is asked for and what it has told. Changed only within its place in
- * {@link Telemetry}'s table, by one thread at a time.
+ * One client's telemetry subscription and pushed metrics. Modified only inside its entry of {@link
+ * Telemetry}'s map, so by one thread at a time.
  */
 final class MeasuredClient {
-  /** Estimates of the heap that a series, and each of its labels, takes without its text. */
+  /** Estimated heap sizes of a series and of each label, excluding their text. */
   private static final int SERIES_BYTES = 200;
 
   private static final int LABEL_BYTES = 120;
 
-  /** How long the name and the labels of a series may be together. */
+  /** The maximum combined length of a series' name and labels. */
   private static final int MAX_CHARS = 1024;
 
   static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** One time series; its labels are sorted by key. */
+  /** Identifies one time series. Its labels are sorted by key. */
   record Series(String name, Map<String, String> labels) implements Comparable<Series> {
     /** Keeps a hash table fast when a client chooses labels whose hash codes collide. */
     @Override
@@ -52,19 +52,19 @@ final class MeasuredClient {
     }
   }
 
-  /** Its last number. */
+  /** The latest value of a series. */
   record Reading(boolean total, double value) {}
 
   final Map<Series, Reading> readings = new HashMap<>();
 
-  /** The sum of {@link Series#bytes} over the readings. */
+  /** The sum of {@link Series#bytes} over the stored series. */
   long bytes;
 
   Set<String> metrics = Set.of();
   int intervalMs = Subscription.DEFAULT_INTERVAL_MS;
   int subscriptionId;
 
-  /** Which state of the subscriptions this was made from. */
+  /** The version of the subscriptions that this state was derived from. */
   int version = -1;
 
   long askedMs = NEVER;
@@ -77,7 +77,7 @@ final class MeasuredClient {
    * Stores a data point.
    *
    * @param maxBytes the value of {@link #bytes} that a new series must not exceed
-   * @return false if it is dropped
+   * @return false if the point is dropped
    */
   boolean take(String name, Map<String, String> labels, Kind kind, double value, long maxBytes) {
     Series series = new Series(name, labels);
@@ -102,7 +102,9 @@ final class MeasuredClient {
     bytes = readings.keySet().stream().mapToLong(Series::bytes).sum();
   }
 
-  /** After three intervals of silence it is taken for gone. */
+  /**
+   * Returns whether the client has been silent for three push intervals, and for at least a minute.
+   */
   boolean isGone(long nowMs) {
     return nowMs - seenMs > 3L * Math.max(intervalMs, 20_000);
   }

@@ -6,23 +6,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Takes apart what clients push: {@code MetricsData} of OpenTelemetry's protocol, of which they use
- * gauges and sums. Other kinds are passed over.
+ * Decodes the gauges and sums in an OpenTelemetry {@code MetricsData} message, and skips other
+ * metric types.
  *
- * @see <a href="https://github.com/open-telemetry/opentelemetry-proto">the messages</a>
+ * @see <a href="https://github.com/open-telemetry/opentelemetry-proto">OTLP message definitions</a>
  */
 final class OtlpMetrics {
-  /** How a number relates to those before it. */
+  /** How a data point relates to earlier points of its series. */
   enum Kind {
-    /** It takes their place. */
+    /** Replaces the previous value. */
     GAUGE,
-    /** It takes their place, and never falls. */
+    /** Replaces the previous value and never decreases. */
     TOTAL,
-    /** It is added to them. */
+    /** Is added to the previous value. */
     INCREASE
   }
 
-  /** Takes one number at a time. */
+  /** Receives the decoded data points. */
   interface Sink {
     void accept(String name, Map<String, String> labels, Kind kind, double value);
   }
@@ -39,9 +39,9 @@ final class OtlpMetrics {
   }
 
   /**
-   * Reads a push.
+   * Decodes a pushed payload.
    *
-   * @throws DecodeException when it is none
+   * @throws DecodeException if it is malformed
    */
   static void read(ByteBuf data, Sink sink) {
     new OtlpMetrics(sink).data(new Protobuf(data));
@@ -81,7 +81,8 @@ final class OtlpMetrics {
     String name = "";
     for (int field = metric.next(); field != 0; field = metric.next()) {
       switch (field) {
-        case 1 -> name = metric.text(); // the encoder writes fields in order
+        // Encoders write fields in order, so the name comes first.
+        case 1 -> name = metric.text();
         case 5 -> points(name, Kind.GAUGE, metric.message());
         case 7 -> sum(name, metric.message());
         default -> metric.skip();
@@ -89,7 +90,10 @@ final class OtlpMetrics {
     }
   }
 
-  /** The temporality follows the points, so a first pass skips them and none has to be kept. */
+  /**
+   * Reads a sum in two passes, because the temporality follows the points and buffering them is
+   * avoided.
+   */
   private void sum(String name, Protobuf sum) {
     Protobuf points = sum.duplicate();
     Kind kind = Kind.TOTAL;

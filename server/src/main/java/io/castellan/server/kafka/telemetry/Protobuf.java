@@ -5,10 +5,10 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads a message of protocol buffers field by field: ask for the {@link #next}, then either take
- * its value or {@link #skip} it. Belongs to one thread.
+ * Reads a Protocol Buffers message field by field. Call {@link #next}, then read the value or
+ * {@link #skip} it. Not thread-safe.
  *
- * @see <a href="https://protobuf.dev/programming-guides/encoding/">the encoding</a>
+ * @see <a href="https://protobuf.dev/programming-guides/encoding/">Protocol Buffers encoding</a>
  */
 final class Protobuf {
   private static final int VARINT = 0;
@@ -24,12 +24,12 @@ final class Protobuf {
     this.in = in;
   }
 
-  /** A reader of the same remaining bytes, which moves on its own. */
+  /** Returns an independent reader of the remaining bytes. */
   Protobuf duplicate() {
     return new Protobuf(in.duplicate());
   }
 
-  /** The number of the next field; 0 when the message is over. */
+  /** Returns the next field number, or 0 at the end of the message. */
   int next() {
     if (!in.isReadable()) {
       return 0;
@@ -38,36 +38,32 @@ final class Protobuf {
     wireType = (int) (tag & 7);
     long field = tag >>> 3;
     if (field <= 0 || field > Integer.MAX_VALUE) {
-      throw new DecodeException("protobuf field: " + field + " (expected: > 0)");
+      throw new DecodeException("Invalid protobuf field number " + field + " (expected: > 0)");
     }
     return (int) field;
   }
 
-  /** A whole number that is written in as few bytes as it needs. */
   long number() {
     expect(VARINT);
     return varint();
   }
 
-  /** A whole number of eight bytes. */
   long fixed() {
     expect(FIXED_64);
     require(Long.BYTES);
     return in.readLongLE();
   }
 
-  /** A decimal number. */
   double decimal() {
     return Double.longBitsToDouble(fixed());
   }
 
-  /** A text. */
   String text() {
     ByteBuf bytes = region();
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  /** A message inside this one. */
+  /** Returns a reader for an embedded message. */
   Protobuf message() {
     return new Protobuf(region());
   }
@@ -77,12 +73,12 @@ final class Protobuf {
     long length = varint();
     if (length < 0 || length > in.readableBytes()) {
       throw new DecodeException(
-          "protobuf length: " + length + " (expected: <= " + in.readableBytes() + ")");
+          "Invalid protobuf field length " + length + " (expected: <= " + in.readableBytes() + ")");
     }
     return in.readSlice((int) length);
   }
 
-  /** Pass over the value, whatever it is. */
+  /** Skips the current field's value. */
   void skip() {
     switch (wireType) {
       case VARINT -> varint();
@@ -92,20 +88,25 @@ final class Protobuf {
         require(Integer.BYTES);
         in.skipBytes(Integer.BYTES);
       }
-      default -> throw new DecodeException("protobuf wire type: " + wireType);
+      default -> throw new DecodeException("Unsupported protobuf wire type " + wireType);
     }
   }
 
   private void expect(int type) {
     if (wireType != type) {
-      throw new DecodeException("protobuf wire type: " + wireType + " (expected: " + type + ")");
+      throw new DecodeException(
+          "Unexpected protobuf wire type " + wireType + " (expected: " + type + ")");
     }
   }
 
   private void require(int bytes) {
     if (in.readableBytes() < bytes) {
       throw new DecodeException(
-          "protobuf ends after " + in.readableBytes() + " bytes (expected: " + bytes + ")");
+          "Truncated protobuf message: only "
+              + in.readableBytes()
+              + " bytes remain (expected: "
+              + bytes
+              + ")");
     }
   }
 
@@ -119,6 +120,6 @@ final class Protobuf {
         return value;
       }
     }
-    throw new DecodeException("protobuf number: longer than 10 bytes");
+    throw new DecodeException("Protobuf varint is longer than 10 bytes");
   }
 }

@@ -9,17 +9,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which metrics an operator wants of which clients.
+ * A client metrics subscription, which selects clients and the metrics that they push.
  *
- * @param metrics what their names begin with; {@link #ALL} for all of them
- * @param intervalMs how often
- * @param match patterns that a client's traits must match, all of them, by trait
+ * @param metrics the metric name prefixes, or {@link #ALL}
+ * @param intervalMs the push interval
+ * @param match the patterns by client attribute, all of which must match
  */
 public record Subscription(Set<String> metrics, int intervalMs, Map<String, ClientPattern> match) {
-  /** Stands for all metrics. */
+  /** Selects all metrics. */
   public static final String ALL = "*";
 
-  /** How often clients push when nobody says otherwise. */
+  /** The push interval if no subscription sets one. */
   public static final int DEFAULT_INTERVAL_MS = 300_000;
 
   private static final int MIN_INTERVAL_MS = 100;
@@ -33,11 +33,10 @@ public record Subscription(Set<String> metrics, int intervalMs, Map<String, Clie
           "client_source_address",
           "client_source_port");
 
-  /** Why settings make no subscription, in stock's words. */
+  /** Thrown for an invalid subscription config, with Apache Kafka's message. */
   public static final class BadSubscriptionException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Whether it is a pattern, which has an error code of its own. */
     private final boolean pattern;
 
     BadSubscriptionException(String message, boolean pattern) {
@@ -45,16 +44,16 @@ public record Subscription(Set<String> metrics, int intervalMs, Map<String, Clie
       this.pattern = pattern;
     }
 
-    /** Whether it is a pattern, which has an error code of its own. */
+    /** Returns whether a match pattern is invalid, which has its own error code. */
     public boolean isPattern() {
       return pattern;
     }
   }
 
   /**
-   * Reads a subscription's settings.
+   * Parses a subscription config.
    *
-   * @throws io.castellan.server.config.ConfigException when a value is not of its type
+   * @throws io.castellan.server.config.ConfigException if a value has the wrong type
    */
   public static Subscription of(Map<String, String> config) throws BadSubscriptionException {
     ConfigTable table = ConfigTable.clientMetrics();
@@ -93,7 +92,7 @@ public record Subscription(Set<String> metrics, int intervalMs, Map<String, Clie
     return patterns;
   }
 
-  /** Whether one of these prefixes, or {@link #ALL}, selects a metric. */
+  /** Returns whether one of the prefixes, or {@link #ALL}, selects the metric. */
   static boolean selects(Set<String> prefixes, String metric) {
     for (String prefix : prefixes) {
       if (prefix.equals(ALL) || metric.startsWith(prefix)) {
@@ -103,7 +102,7 @@ public record Subscription(Set<String> metrics, int intervalMs, Map<String, Clie
     return false;
   }
 
-  /** Whether a client is asked. */
+  /** Returns whether the subscription applies to a client with these attributes. */
   boolean matches(Map<String, String> traits) {
     return match.entrySet().stream()
         .allMatch(each -> each.getValue().matches(traits.getOrDefault(each.getKey(), "")));

@@ -25,14 +25,17 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What clients of this broker measure of themselves (KIP-714). Any thread. */
+/**
+ * Manages client telemetry subscriptions and stores the metrics that clients push (KIP-714).
+ * Thread-safe.
+ */
 public final class Telemetry {
   private static final Logger log = LoggerFactory.getLogger(Telemetry.class);
 
-  /** As many as stock knows at a time; the one that was silent for the longest gives way. */
+  /** The same as Apache Kafka's cache size. The least recently seen clients are evicted. */
   private static final int MAX_CLIENTS = 16_384;
 
-  /** How many clients are evicted at once, so that not every new one causes a scan of all. */
+  /** Clients are evicted in batches, so that not every new client causes a full scan. */
   private static final int EVICTED_AT_ONCE = MAX_CLIENTS / 16;
 
   private static final long SWEEP_INTERVAL_MS = 1000;
@@ -41,7 +44,7 @@ public final class Telemetry {
 
   private static final String OWN_TYPE = "client-metrics/";
 
-  /** What a client is to push, and when. */
+  /** The metrics that a client should push and the push interval. */
   public record Task(
       ErrorCode error,
       Uuid clientInstanceId,
@@ -63,7 +66,10 @@ public final class Telemetry {
   private volatile Wanted wanted = new Wanted(0, List.of());
 
   /**
-   * @param maxBytes {@code telemetry.max.bytes}: how large a push may be, packed and unpacked
+   * Creates the manager.
+   *
+   * @param maxBytes {@code telemetry.max.bytes}, the maximum size of a push before and after
+   *     decompression
    */
   public Telemetry(int maxBytes, Clock clock) {
     this(
@@ -78,8 +84,10 @@ public final class Telemetry {
   }
 
   /**
-   * @param maxStoredBytes the heap that the series of all clients may take, labels included
-   * @param maxClientBytes the same for one client
+   * Creates the manager with explicit memory limits.
+   *
+   * @param maxStoredBytes the heap for the series of all clients, including labels
+   * @param maxClientBytes the heap for the series of one client
    */
   Telemetry(int maxBytes, long maxStoredBytes, long maxClientBytes, Clock clock) {
     this.maxStoredBytes = maxStoredBytes;
@@ -88,21 +96,21 @@ public final class Telemetry {
     this.clock = clock;
   }
 
-  /** An id for a client that has none. */
+  /** Returns a random client instance ID. */
   public static Uuid newId() {
     java.util.UUID random = java.util.UUID.randomUUID();
     return new Uuid(random.getMostSignificantBits(), random.getLeastSignificantBits());
   }
 
-  /** How large a push may be. */
+  /** Returns the maximum size of a push. */
   public int maxBytes() {
     return maxBytes;
   }
 
   /**
-   * The subscriptions have changed. From one thread.
+   * Replaces the subscriptions. Must be called from one thread only.
    *
-   * @param configs the settings of entities, by their path below {@code /config}
+   * @param configs the entity configs by their path under {@code /config}
    */
   public void update(Map<String, Map<String, String>> configs) {
     List<Subscription> subscriptions = new ArrayList<>();
@@ -112,7 +120,10 @@ public final class Telemetry {
             try {
               subscriptions.add(Subscription.of(config));
             } catch (Subscription.BadSubscriptionException | ConfigException e) {
-              log.error("subscription not usable path={} reason={}", path, e.getMessage());
+              log.error(
+                  "Ignoring an invalid client metrics subscription path={} reason={}",
+                  path,
+                  e.getMessage());
             }
           }
         });
@@ -120,9 +131,9 @@ public final class Telemetry {
   }
 
   /**
-   * A client asks what it is to push.
+   * Handles a GetTelemetrySubscriptions request.
    *
-   * @param traits what subscriptions choose clients by
+   * @param attributes the client attributes that subscriptions match on
    */
   public Task ask(Uuid id, Map<String, String> traits) {
     long nowMs = clock.monotonicMs();
@@ -154,7 +165,10 @@ public final class Telemetry {
     return task[0];
   }
 
-  /** Brings what a client is asked for up to date; if that is news, it may come at once. */
+  /**
+   * Recomputes a client's subscription if the subscriptions have changed, and resets its
+   * throttling.
+   */
   private void refresh(MeasuredClient client, Uuid id, Map<String, String> traits) {
     Wanted now = wanted;
     if (client.version == now.version) {
@@ -184,10 +198,10 @@ public final class Telemetry {
   }
 
   /**
-   * A client pushes.
+   * Handles a PushTelemetry request.
    *
-   * @param codec how the metrics are packed, by its number
-   * @param last whether the client ends
+   * @param codec the compression type ID
+   * @param terminating whether the client is shutting down
    */
   public ErrorCode push(
       Uuid id,
@@ -230,7 +244,7 @@ public final class Telemetry {
     if (client.ended) {
       return ErrorCode.INVALID_REQUEST;
     }
-    // The first push comes at any time, so that not all clients push at once.
+    // The first push is allowed at any time, because clients add jitter to it.
     boolean due = client.askedMs > client.pushedMs || nowMs - client.pushedMs >= client.intervalMs;
     if (!due && !last) {
       return ErrorCode.THROTTLING_QUOTA_EXCEEDED;
@@ -269,9 +283,9 @@ public final class Telemetry {
           });
       return ErrorCode.NONE;
     } catch (StorageException nativeLibraryMissing) {
-      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // logged where it failed to load
+      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // Already logged where loading failed.
     } catch (DecodeException | IOException notThat) {
-      log.debug("metrics of a client not readable reason={}", notThat.getMessage());
+      log.debug("Cannot decode metrics pushed by a client reason={}", notThat.getMessage());
       return ErrorCode.INVALID_RECORD;
     }
   }
@@ -280,7 +294,9 @@ public final class Telemetry {
     dropped.increment();
     if (!droppingLogged.getAndSet(true)) {
       log.warn(
-          "Dropping client metrics that exceed the telemetry limits; castellan_client_telemetry_dropped_total counts them. Narrow the subscription, or raise -D{} or -D{} maxBytes={} maxBytesPerClient={} maxLabels={}",
+          "Dropping client metrics that exceed the telemetry limits;"
+              + " castellan_client_telemetry_dropped_total counts them. Narrow the subscription, or"
+              + " raise -D{} or -D{} maxBytes={} maxBytesPerClient={} maxLabels={}",
           TOTAL_BYTES,
           CLIENT_BYTES,
           maxStoredBytes,
@@ -289,7 +305,9 @@ public final class Telemetry {
     }
   }
 
-  /** One byte more than allowed is enough to know that it is too much. */
+  /**
+   * Decompresses at most one byte more than the limit, which is enough to detect an oversized push.
+   */
   private ByteBuf unpack(byte codec, Bytes metrics) throws IOException {
     Compression compression = Compression.ofId(codec);
     ByteBuf packed = metrics.asByteBuf();
@@ -315,7 +333,10 @@ public final class Telemetry {
     lastSeen.subList(0, excess).forEach(silent -> forget(silent.getKey()));
   }
 
-  /** Clients that are gone must not keep the budget from others when nobody scrapes. */
+  /**
+   * Removes expired clients periodically, so that they release their memory even if nothing scrapes
+   * the metrics.
+   */
   private void sweep(long nowMs) {
     if (nowMs - sweptMs >= SWEEP_INTERVAL_MS) {
       sweptMs = nowMs;
@@ -339,10 +360,12 @@ public final class Telemetry {
     }
   }
 
-  /** Takes one number of a client. */
+  /** Receives the stored samples. */
   public interface Reader {
     /**
-     * @param total whether it only grows
+     * Accepts one sample.
+     *
+     * @param isCounter true for a counter, false for a gauge
      */
     void accept(
         Uuid clientInstanceId,
@@ -352,7 +375,7 @@ public final class Telemetry {
         double value);
   }
 
-  /** Tell all that is known of clients which are still there. */
+  /** Passes the samples of all unexpired clients to the visitor. */
   public void read(Reader reader) {
     forgetGone(clock.monotonicMs());
     Wanted now = wanted;
@@ -364,7 +387,8 @@ public final class Telemetry {
           (key, client) -> {
             if (client.version != now.version) {
               retainSelected(
-                  client, prefixes); // it has not been back since the subscriptions changed
+                  // The client has not been seen since the subscriptions changed.
+                  client, prefixes);
             }
             client.readings.forEach(
                 (series, reading) ->
@@ -375,7 +399,7 @@ public final class Telemetry {
     }
   }
 
-  /** How many numbers were dropped because they exceeded a limit. */
+  /** Returns the number of data points dropped because they exceeded a limit. */
   public long droppedCount() {
     return dropped.sum();
   }

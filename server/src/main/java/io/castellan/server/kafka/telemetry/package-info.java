@@ -1,9 +1,9 @@
 /**
- * What clients measure of themselves (KIP-714): who is asked for what, and what they have told,
- * which the broker's metrics endpoint passes on.
+ * Client telemetry (KIP-714): the subscriptions that tell clients which metrics to push, and the
+ * pushed values, which the broker's metrics endpoint exports.
  *
- * <p>Everything a client sends is bounded before it is kept: how large a push may be, also when it
- * is unpacked, how many series one client has, and how many all of them have together.
+ * <p>Everything that a client sends is bounded before it is stored: the size of a push before and
+ * after decompression, the series per client, and the series of all clients together.
  */
 @NullMarked
 package io.castellan.server.kafka.telemetry;

@@ -22,8 +22,8 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways of a tool to the brokers of a cluster. One who waits for each answer asks; a connection
- * that has broken is made anew with the next question. For one thread.
+ * A blocking client that command-line tools use to send requests to brokers. A broken connection is
+ * reopened by the next request. Not thread-safe.
  */
 final class Brokers implements AutoCloseable {
   private static final int TIMEOUT_MS = 10_000;
@@ -31,7 +31,7 @@ final class Brokers implements AutoCloseable {
   private static final LinkSettings SETTINGS =
       new LinkSettings("castellan", TIMEOUT_MS, TIMEOUT_MS, MAX_ANSWER_BYTES);
 
-  /** The section of the JVM's JAAS file, as of stock's clients. */
+  /** The JAAS section that Apache Kafka's clients use. */
   private static final String SECTION = "KafkaClient";
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
@@ -40,8 +40,10 @@ final class Brokers implements AutoCloseable {
   private final Map<HostPort, BrokerLink> links = new HashMap<>();
 
   /**
-   * @throws ConfigException in one line that names the key
-   * @throws IOException when a file cannot be read, or a login fails
+   * Creates the client.
+   *
+   * @throws ConfigException if the security config is invalid; the message names the key
+   * @throws IOException if a file cannot be read or a login fails
    */
   Brokers(ClientSecurity security) throws IOException {
     SaslLogin login = login(security);
@@ -57,7 +59,7 @@ final class Brokers implements AutoCloseable {
     SaslLogin login =
         LinkLogins.of(mechanism, section(security.jaas()), security.kerberosService());
     if (login == null) {
-      throw new ConfigException("sasl.jaas.config: without a username and a password");
+      throw new ConfigException("sasl.jaas.config must contain a username and a password");
     }
     return login;
   }
@@ -73,15 +75,17 @@ final class Brokers implements AutoCloseable {
     String file = System.getProperty("java.security.auth.login.config");
     JaasSection section = JaasSection.read(file, SECTION);
     if (section == null) {
-      throw new ConfigException("sasl.jaas.config: not set (expected: how to log in)");
+      throw new ConfigException(
+          "sasl.jaas.config is not set. Set it in the --command-config file, or provide a"
+              + " KafkaClient section with -Djava.security.auth.login.config");
     }
     return section;
   }
 
   /**
-   * Send a request and wait for the answer.
+   * Sends a request and waits for the response.
    *
-   * @throws IOException when there is none; its message names the broker
+   * @throws IOException if there is no response; the message names the broker
    */
   <Q extends Record, R extends Record> R ask(
       HostPort broker, ApiKey api, int version, Q request, Class<R> answerType)

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code castellan lag} was asked for.
+ * The command-line options of {@code castellan lag}.
  *
- * @param servers some brokers of the cluster
- * @param group null for all
- * @param partitions whether each has a line of its own
- * @param pauseS between two looks; 0 for a single one
+ * @param servers the bootstrap servers
+ * @param group the group to show, or null for all
+ * @param partitions whether to print one line per partition
+ * @param watchIntervalSeconds the refresh interval, or 0 to print once
  */
 record LagOptions(
     List<HostPort> servers,
@@ -31,9 +31,9 @@ record LagOptions(
   }
 
   /**
-   * Reads the command line.
+   * Parses the command line.
    *
-   * @throws ConfigException in one line that names the option, or the file and its key
+   * @throws ConfigException with a message that names the option, or the file and key
    */
   static LagOptions parse(List<String> words, Consumer<String> warnings) {
     String servers = "localhost:" + DEFAULT_PORT;
@@ -67,7 +67,7 @@ record LagOptions(
 
   private static String value(List<String> words, int option) {
     if (option + 1 == words.size()) {
-      throw new ConfigException(words.get(option) + ": without a value");
+      throw new ConfigException(words.get(option) + " requires a value");
     }
     return words.get(option + 1);
   }

@@ -25,19 +25,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Asks every broker of a cluster for its groups' offsets, and the leaders for the ends. */
+/**
+ * Collects group lag by fetching committed offsets from every broker and end offsets from the
+ * partition leaders.
+ */
 final class LagSurvey {
   private static final int METADATA_VERSION = 4;
   private static final int LIST_GROUPS_VERSION = 1;
   private static final int OFFSET_FETCH_VERSION = 3;
   private static final int LIST_OFFSETS_VERSION = 2;
 
-  /** The first that tells how far share groups are behind (4.2). */
+  /** The first DescribeShareGroupOffsets version that reports lag (Apache Kafka 4.2). */
   private static final int SHARED_VERSION = 1;
 
   private static final long LATEST = -1;
 
-  /** What brokers say while groups and partitions move. */
+  /** Transient errors while coordinators and leaders move. */
   private static final Set<ErrorCode> PASSING =
       EnumSet.of(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -51,7 +54,9 @@ final class LagSurvey {
   private Map<Integer, HostPort> known = new TreeMap<>();
 
   /**
-   * @param servers some brokers of the cluster
+   * Creates the collector.
+   *
+   * @param servers the bootstrap servers
    */
   LagSurvey(Brokers brokers, List<HostPort> servers) {
     this.brokers = brokers;
@@ -59,19 +64,19 @@ final class LagSurvey {
   }
 
   /**
-   * What a look has found.
+   * The result of one collection.
    *
-   * @param lags of each group and partition of which it is known
-   * @param gaps what is not, and why, in words
-   * @param passing whether another look may find more
+   * @param lags the lags that could be determined
+   * @param errors descriptions of what could not be determined, and why
+   * @param retriable whether another attempt may resolve some of the errors
    */
   record Findings(List<GroupLag> lags, Set<String> gaps, boolean passing) {}
 
   /**
-   * How groups stand.
+   * Collects the current lags.
    *
-   * @param group the only one to look at; null for all
-   * @throws IOException when no broker answers; its message names the last one
+   * @param group the group to query, or null for all
+   * @throws IOException if no broker responds; the message names the last one tried
    */
   Findings look(@Nullable String group) throws IOException, InterruptedException {
     Map<Integer, HostPort> now = new TreeMap<>();
@@ -82,11 +87,11 @@ final class LagSurvey {
     return new Look().findings(group);
   }
 
-  /** Whoever was there a moment ago may answer when the first that were named do not. */
+  /** Fetches metadata from the last known brokers, falling back to the bootstrap servers. */
   private Metadata.Response metadata(Set<String> topics) throws IOException, InterruptedException {
     Set<HostPort> candidates = new LinkedHashSet<>(known.values());
     candidates.addAll(servers);
-    IOException last = new IOException("no broker");
+    IOException last = new IOException("No broker is configured");
     for (HostPort broker : candidates) {
       try {
         return brokers.ask(
@@ -106,7 +111,7 @@ final class LagSurvey {
     throw last;
   }
 
-  /** One look at all brokers. */
+  /** The state of one collection across all brokers. */
   private final class Look {
     private final Map<String, Map<TopicPartition, Long>> committed = new TreeMap<>();
     private final Map<TopicPartition, Long> ends = new HashMap<>();
@@ -140,7 +145,7 @@ final class LagSurvey {
       return new Findings(lags, gaps, passing);
     }
 
-    /** Something cannot be told. */
+    /** Records why some lag cannot be determined. */
     private void miss(String what, ErrorCode why) {
       gaps.add(LogText.escape(what) + ": " + why);
       passing |= PASSING.contains(why);
@@ -169,7 +174,10 @@ final class LagSurvey {
       }
     }
 
-    /** Returns -1 for a broker that cannot tell of share groups at all. */
+    /**
+     * Returns the DescribeShareGroupOffsets version to use, or -1 if the broker does not support
+     * it.
+     */
     private int sharedVersion(HostPort broker) throws IOException, InterruptedException {
       Integer known = sharedVersions.get(broker);
       if (known != null) {
@@ -221,7 +229,7 @@ final class LagSurvey {
               long start = partition.startOffset();
               shared.add(new GroupLag(group, place, start, start + partition.lag()));
             } else if (version < SHARED_VERSION && partition.startOffset() >= 0) {
-              // Counted from the first that is not done, as for consumer groups.
+              // Count from the start offset, as for a consumer group's committed offset.
               committed
                   .computeIfAbsent(group, name -> new TreeMap<>())
                   .put(place, partition.startOffset());
@@ -272,7 +280,7 @@ final class LagSurvey {
         String name = String.valueOf(topic.name());
         ErrorCode error = ErrorCode.forCode(topic.errorCode());
         if (error != ErrorCode.NONE && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-          miss("topic " + name, error); // of a topic that is gone nobody is behind
+          miss("topic " + name, error); // A deleted topic has no lag and is not an error.
         }
         for (Metadata.Response.Partition partition : topic.partitions()) {
           if (!wanted.getOrDefault(name, Set.of()).contains(partition.partitionIndex())) {

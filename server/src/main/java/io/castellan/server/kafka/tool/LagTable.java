@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Prints how many records groups have not read, the worst first; from the second time on with the
- * records that each has read in a second, and how long the rest will take at that pace.
+ * Prints group lag as a table, largest first. From the second refresh on, it adds each group's
+ * consumption rate and the time needed to catch up at that rate.
  */
 final class LagTable {
   private final boolean partitions;
@@ -27,7 +27,7 @@ final class LagTable {
     this.out = out;
   }
 
-  /** What a group has before it in a topic, or in one partition of it. */
+  /** A group's lag on one topic or partition. */
   private record Line(String group, String place, long committed, long records) {
     String name() {
       return group + " " + place;
@@ -77,7 +77,7 @@ final class LagTable {
     if (records == 0) {
       return "-";
     }
-    return perSecond == 0 ? "for ever" : records / perSecond + " s";
+    return perSecond == 0 ? "never" : records / perSecond + " s";
   }
 
   private static int width(List<String> texts, String title) {

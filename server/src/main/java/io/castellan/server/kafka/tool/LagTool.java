@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code castellan lag}: how many records consumer groups have not read yet, once or, with {@code
- * --watch}, until it is ended, whichever brokers are restarted meanwhile.
+ * The {@code castellan lag} command, which prints consumer group lag. With {@code --watch} it
+ * refreshes until it is stopped, and survives broker restarts.
  */
 public final class LagTool {
   private static final int FAILED = 1;
   private static final int WRONG = 2;
   private static final String CLEAR = "\u001b[H\u001b[2J";
 
-  /** How long a single look waits for groups that are being loaded. */
+  /** How long a single run retries transient errors, such as a coordinator that is loading. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final int RETRY_MS = 200;
@@ -23,9 +23,10 @@ public final class LagTool {
   private LagTool() {}
 
   /**
-   * Show it.
+   * Runs the command.
    *
-   * @return the exit code: 0 done, 1 could not tell everything, 2 wrong arguments
+   * @return the exit code: 0 on success, 1 if some lag could not be determined, 2 for invalid
+   *     arguments
    */
   public static int run(List<String> words, PrintStream out, PrintStream err)
       throws InterruptedException {
@@ -55,11 +56,11 @@ public final class LagTool {
     }
     new LagTable(options, out).print(found.lags(), System.nanoTime());
     out.flush();
-    found.gaps().forEach(gap -> err.println("castellan: not told: " + gap));
+    found.gaps().forEach(gap -> err.println("castellan: lag unavailable for " + gap));
     return found.gaps().isEmpty() ? 0 : FAILED;
   }
 
-  /** Until the process ends, or the thread is interrupted. */
+  /** Refreshes the table until the thread is interrupted or the process exits. */
   private static int watch(LagSurvey survey, LagOptions options, PrintStream out)
       throws InterruptedException {
     LagTable table = new LagTable(options, out);
@@ -68,9 +69,9 @@ public final class LagTool {
         LagSurvey.Findings found = survey.look(options.group());
         out.print(CLEAR);
         table.print(found.lags(), System.nanoTime());
-        found.gaps().forEach(gap -> out.println("not told: " + gap));
+        found.gaps().forEach(gap -> out.println("lag unavailable for " + gap));
       } catch (IOException away) {
-        out.println("no broker answers: " + away.getMessage());
+        out.println("Cannot reach any broker: " + away.getMessage());
       }
       out.flush();
       TimeUnit.SECONDS.sleep(options.pauseS());

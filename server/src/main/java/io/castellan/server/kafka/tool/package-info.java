@@ -1,8 +1,8 @@
 /**
- * Programs of the command line that are clients of a cluster, of ours or of stock brokers.
+ * Command-line tools that connect to a Castellan or Apache Kafka cluster as clients.
  *
- * <p>They come to it by the links that brokers use among themselves, secured as a client's
- * properties file says, in versions that every broker since 1.0 knows.
+ * <p>They use the inter-broker client, secured according to a client properties file, with API
+ * versions that every broker since 1.0 supports.
  */
 @NullMarked
 package io.castellan.server.kafka.tool;

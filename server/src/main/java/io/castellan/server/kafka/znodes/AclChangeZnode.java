@@ -7,15 +7,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /kafka-acl-changes/acl_changes_<n>} and {@code
- * /kafka-acl-extended-changes/acl_changes_<n>}: the word to all brokers that the access rules of a
- * resource are to be read again.
+ * The znodes {@code /kafka-acl-changes/acl_changes_<n>} and {@code
+ * /kafka-acl-extended-changes/acl_changes_<n>}, which notify all brokers to reload the ACLs of a
+ * resource.
  */
 public final class AclChangeZnode {
-  /** The parent of the notices about resources by their name. */
+  /** The parent of notifications for literal patterns. */
   public static final String LITERAL_PARENT = "/kafka-acl-changes";
 
-  /** The parent of the notices about resources by the beginning of their name. */
+  /** The parent of notifications for prefixed patterns. */
   public static final String EXTENDED_PARENT = "/kafka-acl-extended-changes";
 
   private static final String NAME_PREFIX = "acl_changes_";
@@ -23,12 +23,11 @@ public final class AclChangeZnode {
 
   private AclChangeZnode() {}
 
-  /** What the path of a notice about a resource starts with. */
+  /** Returns the path prefix of the sequential notification znode for a pattern. */
   public static String prefix(ResourcePattern pattern) {
     return (pattern.prefixed() ? EXTENDED_PARENT : LITERAL_PARENT) + "/" + NAME_PREFIX;
   }
 
-  /** The contents. */
   public static byte[] write(ResourcePattern pattern) {
     String type = typeText(pattern.type());
     if (!pattern.prefixed()) {
@@ -43,12 +42,12 @@ public final class AclChangeZnode {
         });
   }
 
-  /** In capitals, its words apart. */
+  /** Returns the type name in upper case with underscores. */
   private static String typeText(ResourceType type) {
     return type.name().toUpperCase(Locale.ROOT);
   }
 
-  /** Reads what changed; null for what says nothing that we understand. */
+  /** Returns the changed pattern, or null if the data cannot be parsed. */
   public static @Nullable ResourcePattern read(String path, byte @Nullable [] data) {
     if (data == null) {
       return null;
@@ -70,7 +69,7 @@ public final class AclChangeZnode {
     }
   }
 
-  /** The number of a notice, by which they are ordered; -1 when the name has none. */
+  /** Returns the sequence number of a notification, or -1 if its name has none. */
   public static long sequence(String name) {
     try {
       return name.startsWith(NAME_PREFIX)

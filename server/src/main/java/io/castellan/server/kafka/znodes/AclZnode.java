@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /kafka-acl/<Type>/<name>} and, for prefixes, {@code
- * /kafka-acl-extended/prefixed/<Type>/<prefix>}: the access rules of one resource.
+ * The znodes {@code /kafka-acl/<Type>/<name>} and {@code
+ * /kafka-acl-extended/prefixed/<Type>/<prefix>}, which store the ACLs of one resource pattern.
  */
 public final class AclZnode {
   private static final String LITERAL = "/kafka-acl";
@@ -24,7 +24,7 @@ public final class AclZnode {
 
   private AclZnode() {}
 
-  /** The nodes above all rules, parents before children. */
+  /** Returns the paths of all ACL parent znodes, parents before children. */
   public static List<String> parents() {
     List<String> paths =
         new ArrayList<>(
@@ -41,17 +41,17 @@ public final class AclZnode {
     return paths;
   }
 
-  /** The node above the rules for one type of resource. */
+  /** Returns the parent path for one resource type and pattern type. */
   public static String parent(ResourceType type, boolean prefixed) {
     return (prefixed ? PREFIXED : LITERAL) + "/" + type.text();
   }
 
-  /** Where the rules of a resource stand. */
+  /** Returns the path that stores a pattern's ACLs. */
   public static String path(ResourcePattern pattern) {
     return parent(pattern.type(), pattern.prefixed()) + "/" + pattern.name();
   }
 
-  /** The contents, version 1. */
+  /** Encodes the entries in format version 1. */
   public static byte[] write(Collection<AccessRule> rules) {
     return JsonText.object(
         json -> {
@@ -70,10 +70,10 @@ public final class AclZnode {
   }
 
   /**
-   * Reads the contents; no data means no rules.
+   * Parses the entries. An empty znode has none.
    *
-   * @throws ZnodeFormatException when a rule cannot be understood: to leave one out that denies
-   *     would open a door
+   * @throws ZnodeFormatException if any entry is invalid, because skipping a DENY entry could grant
+   *     access
    */
   public static Set<AccessRule> read(String path, byte @Nullable [] data) {
     Set<AccessRule> rules = new LinkedHashSet<>();
@@ -86,7 +86,11 @@ public final class AclZnode {
       if (operation == null
           || !(permission.equalsIgnoreCase(ALLOW) || permission.equalsIgnoreCase(DENY))) {
         throw new ZnodeFormatException(
-            path, "rule: " + rule.text("operation") + " " + permission + "; expected: known ones");
+            path,
+            "unknown operation or permission type in ACL entry: "
+                + rule.text("operation")
+                + " "
+                + permission);
       }
       rules.add(
           new AccessRule(

@@ -7,18 +7,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /brokers/ids/<id>}: the ephemeral registration of a live broker. Its czxid is the broker's
- * epoch (KIP-380).
+ * The ephemeral znode {@code /brokers/ids/<id>}, which registers a live broker. Its czxid is the
+ * broker epoch (KIP-380).
  *
- * @param endpoints where it listens
- * @param rack its rack; null for none
- * @param jmxPort where its JMX agent listens; -1 for none
- * @param timestampMs when it registered
- * @param features what it supports, by feature: lowest and highest level (KIP-584)
- * @param mayLackRecords whether its machine went down under it before it started, or a disk had
- *     failed or was replaced; a field of ours, which stock passes over
- * @param leastInSync the {@code min.insync.replicas} that it goes by where nothing is set at run
- *     time; 1 if it does not say, as stock does not
+ * @param rack null if the broker has none
+ * @param jmxPort the JMX port, or -1 for none
+ * @param timestampMs the registration time
+ * @param features the supported level range of each feature (KIP-584)
+ * @param possibleDataLoss whether the broker's host crashed, or a disk failed or was replaced,
+ *     before this start; a Castellan field that Apache Kafka ignores
+ * @param minIsr the broker's static {@code min.insync.replicas}; 1 if absent, as for Apache Kafka
+ *     brokers
  */
 public record BrokerZnode(
     List<BrokerEndpoint> endpoints,
@@ -28,37 +27,34 @@ public record BrokerZnode(
     Map<String, Levels> features,
     boolean mayLackRecords,
     int leastInSync) {
-  /** The parent of all registrations. */
   public static final String PARENT = "/brokers/ids";
 
   private static final String PLAINTEXT = "PLAINTEXT";
   private static final String MAY_LACK_RECORDS = "may_lack_records";
   private static final String LEAST_IN_SYNC = "min_insync_replicas";
 
-  /** The levels of a feature that a broker supports, inclusive. */
+  /** The inclusive range of levels that a broker supports for a feature. */
   public record Levels(int min, int max) {}
 
-  /** Copies the collections. */
   public BrokerZnode {
     endpoints = List.copyOf(endpoints);
     features = Map.copyOf(features);
   }
 
-  /** The path of a broker's registration. */
   public static String path(int brokerId) {
     return PARENT + "/" + brokerId;
   }
 
-  /** The id of the broker whose registration has this name. */
+  /** Parses the broker ID from the name of a registration znode. */
   public static int id(String name) {
     try {
       return Integer.parseInt(name);
     } catch (NumberFormatException e) {
-      throw new ZnodeFormatException(PARENT + "/" + name, "expected: a broker id");
+      throw new ZnodeFormatException(PARENT + "/" + name, "the name is not a broker ID");
     }
   }
 
-  /** The contents, in the version that the format says. */
+  /** Encodes the registration in the version that the format specifies. */
   public byte[] write(ZnodeFormat format) {
     BrokerEndpoint plaintext =
         endpoints.stream()
@@ -104,7 +100,7 @@ public record BrokerZnode(
         });
   }
 
-  /** Reads any version from 1. */
+  /** Parses a registration of version 1 or later. */
   public static BrokerZnode read(int brokerId, byte @Nullable [] data) {
     String path = path(brokerId);
     JsonObject json = JsonObject.parse(path, data);
@@ -150,7 +146,7 @@ public record BrokerZnode(
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     }
-    // Before KIP-103 a listener had no name of its own: it was its protocol.
+    // Before KIP-103, a listener's name was its security protocol.
     String protocol = protocols.textOrNull(listener);
     try {
       int port = Integer.parseInt(uri.substring(colon + 1));

@@ -3,23 +3,22 @@ package io.castellan.server.kafka.znodes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /config/changes/config_change_<n>}: the word to all brokers that an entity's settings have
- * changed and are to be read again.
+ * The znodes {@code /config/changes/config_change_<n>}, which notify all brokers to reload an
+ * entity's config.
  */
 public final class ConfigChangeZnode {
-  /** The parent of the notifications. */
   public static final String PARENT = "/config/changes";
 
-  /** What a notification's name starts with. */
+  /** The name prefix of a notification. */
   public static final String NAME_PREFIX = "config_change_";
 
-  /** What a notification's path starts with. */
+  /** The path prefix of a notification. */
   public static final String PREFIX = PARENT + "/" + NAME_PREFIX;
 
   private ConfigChangeZnode() {}
 
   /**
-   * The contents, version 2.
+   * Encodes a notification in format version 2.
    *
    * @param entityPath such as {@code topics/t} or {@code brokers/<default>}
    */
@@ -32,9 +31,9 @@ public final class ConfigChangeZnode {
   }
 
   /**
-   * Reads any version: which entity changed, such as {@code topics/t}.
+   * Parses a notification of any version.
    *
-   * @return null for what says nothing that we understand; the reader must not stumble over it
+   * @return the changed entity, such as {@code topics/t}, or null if the data cannot be parsed
    */
   public static @Nullable String read(String path, byte @Nullable [] data) {
     Object value;
@@ -44,7 +43,7 @@ public final class ConfigChangeZnode {
       return null;
     }
     if (value instanceof String topic) {
-      return "topics/" + topic; // 0.8
+      return "topics/" + topic; // The Kafka 0.8 format.
     }
     if (!(value instanceof JsonObject json)) {
       return null;
@@ -53,12 +52,12 @@ public final class ConfigChangeZnode {
     if (entityPath != null) {
       return entityPath;
     }
-    String type = json.textOrNull("entity_type"); // 0.9
+    String type = json.textOrNull("entity_type"); // The Kafka 0.9 format.
     String name = json.textOrNull("entity_name");
     return type == null || name == null ? null : type + "/" + name;
   }
 
-  /** The number of a notification, by which they are ordered; -1 when the name has none. */
+  /** Returns the sequence number of a notification, or -1 if its name has none. */
   public static long sequence(String name) {
     if (!name.startsWith(NAME_PREFIX)) {
       return -1;

@@ -5,45 +5,40 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /config/<type>/<name>}: the settings of one entity that differ from the defaults. */
+/** The znodes {@code /config/<type>/<name>}, which store the config overrides of one entity. */
 public final class ConfigZnode {
-  /** The parent of all settings. */
   public static final String ROOT = "/config";
 
-  /** The kinds of entities that stock has in KRaft alone, and so nowhere here. */
+  /**
+   * The entity types that Apache Kafka supports only in KRaft mode, and so never stores in
+   * ZooKeeper.
+   */
   public static final Set<String> OWN_TYPES = Set.of("groups", "client-metrics");
 
-  /** The parent of the settings of topics. */
   public static final String TOPICS = "/config/topics";
 
-  /** The parent of the settings of brokers. */
   public static final String BROKERS = "/config/brokers";
 
-  /** The parent of the settings of users. */
   public static final String USERS = "/config/users";
 
-  /** The parent of the settings of clients. */
   public static final String CLIENTS = "/config/clients";
 
-  /** The parent of the settings of addresses. */
   public static final String IPS = "/config/ips";
 
-  /** The name that stands for all entities of a type. */
+  /** The name of the default entity of a type. */
   public static final String DEFAULT_ENTITY = "<default>";
 
   private ConfigZnode() {}
 
-  /** The path of a topic's settings. */
   public static String topicPath(String topic) {
     return TOPICS + "/" + topic;
   }
 
-  /** The path of a broker's settings; an empty name stands for all brokers. */
+  /** Returns the path of a broker's config. An empty ID means the cluster-wide default. */
   public static String brokerPath(String brokerId) {
     return BROKERS + "/" + (brokerId.isEmpty() ? DEFAULT_ENTITY : brokerId);
   }
 
-  /** The contents. */
   public static byte[] write(Map<String, String> config) {
     return JsonText.object(
         json -> {
@@ -57,9 +52,9 @@ public final class ConfigZnode {
   }
 
   /**
-   * Reads the contents; no data means no settings.
+   * Parses a config. An empty znode has no overrides.
    *
-   * @param path for the text of an error
+   * @param path used in error messages
    */
   public static Map<String, String> read(String path, byte @Nullable [] data) {
     Map<String, String> config = new TreeMap<>();

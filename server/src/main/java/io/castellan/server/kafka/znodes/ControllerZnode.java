@@ -3,18 +3,16 @@ package io.castellan.server.kafka.znodes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /controller}: the ephemeral node that makes a broker the controller.
+ * The ephemeral znode {@code /controller}, whose owner is the controller.
  *
- * @param brokerId the controller
- * @param timestampMs when it was elected
- * @param kraftControllerEpoch 0 or more when a KRaft controller holds the node in a migration
- *     (KIP-866), else -1
+ * @param timestampMs the election time
+ * @param kraftControllerEpoch 0 or more if a KRaft controller holds the znode during a migration
+ *     (KIP-866), otherwise -1
  */
 public record ControllerZnode(int brokerId, long timestampMs, int kraftControllerEpoch) {
-  /** Its path. */
   public static final String PATH = "/controller";
 
-  /** The contents, version 2. */
+  /** Encodes the znode in format version 2. */
   public byte[] write() {
     return JsonText.object(
         json -> {
@@ -25,7 +23,7 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
         });
   }
 
-  /** Reads any version. */
+  /** Parses any format version. */
   public static ControllerZnode read(byte @Nullable [] data) {
     JsonObject json = JsonObject.parse(PATH, data);
     return new ControllerZnode(

@@ -5,22 +5,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /feature}: the features that the whole cluster has agreed on (KIP-584). Its data version
- * is the epoch of the finalized features.
+ * The znode {@code /feature}, which stores the cluster's finalized features (KIP-584). Its data
+ * version is the finalized features epoch.
  *
- * @param enabled whether brokers of this protocol version use features at all
- * @param maxLevels the highest level in use, by feature; empty in a ZooKeeper-mode cluster
+ * @param enabled whether the inter-broker protocol version supports features
+ * @param maxLevels the finalized level of each feature; empty in an Apache Kafka ZooKeeper-mode
+ *     cluster
  */
 public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
-  /** Its path. */
   public static final String PATH = "/feature";
 
-  /** Copies the map. */
   public FeatureZnode {
     maxLevels = Map.copyOf(maxLevels);
   }
 
-  /** The contents, in version 1 or 2. */
+  /** Encodes the znode in format version 1 or 2. */
   public byte[] write(ZnodeFormat format) {
     int version = Math.max(1, format.featureVersion());
     return JsonText.object(
@@ -40,12 +39,14 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
         });
   }
 
-  /** Whether the contents are of version 1, which brokers before 3.3 alone understand. */
+  /**
+   * Returns whether the data has format version 1, the only one that brokers before 3.3 can read.
+   */
   public static boolean isOfOldBrokers(byte @Nullable [] data) {
     return JsonObject.parse(PATH, data).intOr("version", 1) == 1;
   }
 
-  /** Reads any version. */
+  /** Parses any format version. */
   public static FeatureZnode read(byte @Nullable [] data) {
     JsonObject json = JsonObject.parse(PATH, data);
     JsonObject features = json.objectOrEmpty("features");

@@ -13,13 +13,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON object as read from a znode: values by key, with errors that name the znode and the key.
- * The depth and size of what is read are bounded by the parser and by the size of a znode.
+ * A JSON object parsed from a znode, with typed accessors whose errors name the znode and the key.
+ * Depth and size are bounded by the parser and by the znode size limit.
  */
 final class JsonObject {
   /**
-   * Thousands of keys are numbers of partitions: to know each of them again costs more than it
-   * saves.
+   * Field names are not canonicalized, because thousands of them are partition numbers and caching
+   * costs more than it saves.
    */
   static final JsonFactory FACTORY =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
@@ -32,7 +32,7 @@ final class JsonObject {
     this.values = values;
   }
 
-  /** Read a znode that must hold an object. */
+  /** Parses a znode that must contain a JSON object. */
   static JsonObject parse(String path, byte @Nullable [] data) {
     Object value = parseValue(path, data);
     if (value instanceof JsonObject object) {
@@ -41,7 +41,7 @@ final class JsonObject {
     throw new ZnodeFormatException(path, "expected: a JSON object");
   }
 
-  /** Read a znode: a {@code JsonObject}, {@code List}, {@code String}, {@code Number}, ... */
+  /** Parses a znode into an object, list, string, number or boolean. */
   static Object parseValue(String path, byte @Nullable [] data) {
     if (data == null || data.length == 0) {
       throw new ZnodeFormatException(path, "no data; expected: JSON");
@@ -52,7 +52,7 @@ final class JsonObject {
       return value == null ? false : value;
     } catch (JsonProcessingException e) {
       throw new ZnodeFormatException(path, "not JSON: " + firstLine(e.getOriginalMessage()));
-    } catch (IOException e) { // bytes that are no text
+    } catch (IOException e) { // The bytes are not valid text.
       throw new ZnodeFormatException(path, "not JSON: " + firstLine(e.getMessage()));
     }
   }
@@ -64,7 +64,7 @@ final class JsonObject {
   private static @Nullable Object value(String path, JsonParser parser) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == null) {
-      throw new ZnodeFormatException(path, "ends early");
+      throw new ZnodeFormatException(path, "unexpected end of JSON");
     }
     return switch (token) {
       case START_OBJECT -> {
@@ -99,7 +99,7 @@ final class JsonObject {
     };
   }
 
-  /** The keys, in the order in which they stand. */
+  /** Returns the keys in document order. */
   Set<String> keys() {
     return values.keySet();
   }
@@ -108,7 +108,7 @@ final class JsonObject {
     return values.containsKey(key);
   }
 
-  /** A string; null when the key is absent. A number reads as its digits. */
+  /** Returns a string value, or null if the key is absent. A number is converted to a string. */
   @Nullable String textOrNull(String key) {
     Object value = values.get(key);
     return value instanceof String || value instanceof Number ? value.toString() : null;
@@ -125,7 +125,7 @@ final class JsonObject {
   int intValue(String key) {
     long value = longValue(key);
     if (value != (int) value) {
-      throw missing(key, "a number of 32 bits");
+      throw missing(key, "a 32-bit integer");
     }
     return (int) value;
   }
@@ -134,7 +134,7 @@ final class JsonObject {
     return values.containsKey(key) ? intValue(key) : absent;
   }
 
-  /** An integer, which old writers also wrote as a string. */
+  /** Returns an integer value. Accepts a numeric string, which older writers produced. */
   long longValue(String key) {
     Object value = values.get(key);
     if (value instanceof Number number) {
@@ -157,7 +157,7 @@ final class JsonObject {
     throw missing(key, "an object");
   }
 
-  /** An object; an empty one when the key is absent. */
+  /** Returns a nested object, or an empty one if the key is absent. */
   JsonObject objectOrEmpty(String key) {
     return values.containsKey(key) ? object(key) : new JsonObject(path, Map.of());
   }

@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** Writes a znode's contents: compact JSON in UTF-8. */
+/** Encodes znode data as compact UTF-8 JSON. */
 final class JsonText {
   private JsonText() {}
 
-  /** What stands between the braces of an object. */
+  /** Writes the fields of an object. */
   @FunctionalInterface
   interface Body {
     void write(JsonGenerator json) throws IOException;
@@ -23,7 +23,7 @@ final class JsonText {
       body.write(json);
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("Failed to write JSON to memory", e);
     }
     return bytes.toByteArray();
   }

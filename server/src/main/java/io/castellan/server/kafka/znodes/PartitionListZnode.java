@@ -6,20 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The znodes that hold a list of partitions: {@code /admin/preferred_replica_election}, a tool's
- * wish that the preferred replicas lead, and {@code /isr_change_notification/isr_change_<n>}, a
- * leader's word to the controller that ISRs have changed.
+ * The znodes that contain a list of partitions: {@code /admin/preferred_replica_election}, which
+ * requests preferred leader elections, and {@code /isr_change_notification/isr_change_<n>}, which
+ * notifies the controller of ISR changes.
  */
 public final class PartitionListZnode {
-  /** The wish for a preferred election. */
   public static final String PREFERRED_ELECTION_PATH = "/admin/preferred_replica_election";
 
-  /** The parent of the notifications of changed ISRs. */
   public static final String ISR_CHANGE_PARENT = "/isr_change_notification";
 
   private PartitionListZnode() {}
 
-  /** The contents. */
   public static byte[] write(List<TopicPartition> partitions) {
     return JsonText.object(
         json -> {
@@ -36,9 +33,9 @@ public final class PartitionListZnode {
   }
 
   /**
-   * Reads the contents.
+   * Parses the partition list.
    *
-   * @param path for the text of an error
+   * @param path used in error messages
    */
   public static List<TopicPartition> read(String path, byte @Nullable [] data) {
     List<TopicPartition> partitions = new ArrayList<>();

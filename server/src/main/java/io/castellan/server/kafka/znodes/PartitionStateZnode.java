@@ -4,17 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /brokers/topics/<topic>/partitions/<n>/state}: who leads a partition, and who is in sync.
- * The znode's data version is the partition epoch; every change is conditional on it.
+ * The znode {@code /brokers/topics/<topic>/partitions/<n>/state}, which stores a partition's leader
+ * and ISR. Its data version is the partition epoch, and every update is conditional on it.
  *
- * @param controllerEpoch of the controller that wrote it last
- * @param leader broker id, -1 for none
- * @param leaderEpoch grows with every change of leader
- * @param isr broker ids, never empty
- * @param recovering whether the leader was elected uncleanly and is still recovering (KIP-704)
- * @param eligible broker ids of those who have left the ISR and have all the same what was
- *     acknowledged to acks=all (KIP-966); a field of ours, which stock passes over, and leaves out
- *     when it writes: then there are none
+ * @param controllerEpoch the epoch of the controller that last wrote it
+ * @param leader the leader's broker ID, or -1 for none
+ * @param leaderEpoch increases with every leader change
+ * @param isr never empty
+ * @param recovering whether the leader is still recovering from an unclean election (KIP-704)
+ * @param eligible the eligible leader replicas, which have left the ISR but have all records
+ *     acknowledged with acks=all (KIP-966); a Castellan field that Apache Kafka ignores and drops
+ *     when it writes
  */
 public record PartitionStateZnode(
     int controllerEpoch,
@@ -25,45 +25,42 @@ public record PartitionStateZnode(
     List<Integer> eligible) {
   private static final String ELIGIBLE = "eligible_leader_replicas";
 
-  /** Copies the lists. */
   public PartitionStateZnode {
     isr = List.copyOf(isr);
     eligible = List.copyOf(eligible);
   }
 
-  /** A state in which nobody is eligible but the ISR. */
+  /** Creates a state without eligible leader replicas. */
   public PartitionStateZnode(
       int controllerEpoch, int leader, int leaderEpoch, List<Integer> isr, boolean recovering) {
     this(controllerEpoch, leader, leaderEpoch, isr, recovering, List.of());
   }
 
-  /** The same with others in sync. */
   public PartitionStateZnode withIsr(List<Integer> members) {
     return new PartitionStateZnode(
         controllerEpoch, leader, leaderEpoch, members, recovering, eligible);
   }
 
-  /** The same with others that are eligible. */
+  /** Returns a copy with different eligible leader replicas. */
   public PartitionStateZnode withEligible(List<Integer> others) {
     return new PartitionStateZnode(controllerEpoch, leader, leaderEpoch, isr, recovering, others);
   }
 
-  /** The parent of a topic's partitions. */
+  /** Returns the path of a topic's {@code partitions} znode. */
   public static String partitionsPath(String topic) {
     return TopicZnode.path(topic) + "/partitions";
   }
 
-  /** The parent of a partition's state. */
+  /** Returns the path of a partition's znode, which is the parent of its state. */
   public static String partitionPath(String topic, int partition) {
     return partitionsPath(topic) + "/" + partition;
   }
 
-  /** The path of a partition's state. */
+  /** Returns the path of a partition's state znode. */
   public static String path(String topic, int partition) {
     return TopicZnode.PARENT + "/" + topic + "/partitions/" + partition + "/state";
   }
 
-  /** The contents. */
   public byte[] write(ZnodeFormat format) {
     return JsonText.object(
         json -> {
@@ -81,7 +78,6 @@ public record PartitionStateZnode(
         });
   }
 
-  /** Reads the contents. */
   public static PartitionStateZnode read(String topic, int partition, byte @Nullable [] data) {
     JsonObject json = JsonObject.parse(path(topic, partition), data);
     return new PartitionStateZnode(

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.znodes;
 
 import java.util.List;
 
-/** What every broker creates when it starts and finds it missing. */
+/** The persistent znodes that every broker creates at startup if they are missing. */
 public final class PersistentPaths {
-  /** The node whose data versions serve as generated broker ids. */
+  /** The znode whose data version is used to generate broker IDs. */
   public static final String BROKER_SEQUENCE_ID = "/brokers/seqid";
 
-  /** In the order in which stock brokers create them, parents before children. */
+  /** All paths in the order in which Apache Kafka creates them, parents before children. */
   public static final List<String> ALL =
       List.of(
           "/consumers",

@@ -3,31 +3,30 @@ package io.castellan.server.kafka.znodes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /latest_producer_id_block}: the last block of producer ids that was handed out.
+ * The znode {@code /latest_producer_id_block}, which stores the last allocated block of producer
+ * IDs.
  *
- * @param brokerId who got it
- * @param first its first id
- * @param last its last id, inclusive
+ * @param brokerId the broker that the block was allocated to
+ * @param first the first ID
+ * @param last the last ID, inclusive
  */
 public record ProducerIdBlockZnode(int brokerId, long first, long last) {
-  /** Its path. */
   public static final String PATH = "/latest_producer_id_block";
 
-  /** How many ids a block has. */
+  /** The number of IDs in a block. */
   public static final int BLOCK_SIZE = 1000;
 
   /**
-   * The block after this one.
+   * Returns the next block.
    *
-   * @param current null when none was handed out yet
-   * @throws ArithmeticException when there are no ids left
+   * @param current the last block, or null if none has been allocated
+   * @throws ArithmeticException if the IDs are exhausted
    */
   public static ProducerIdBlockZnode next(@Nullable ProducerIdBlockZnode current, int brokerId) {
     long first = current == null ? 0 : Math.addExact(current.last, 1);
     return new ProducerIdBlockZnode(brokerId, first, Math.addExact(first, BLOCK_SIZE - 1));
   }
 
-  /** The contents. */
   public byte[] write() {
     return JsonText.object(
         json -> {
@@ -38,7 +37,7 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
         });
   }
 
-  /** Reads the contents; null when none was handed out yet. */
+  /** Parses the block, or returns null if none has been allocated. */
   public static @Nullable ProducerIdBlockZnode read(byte @Nullable [] data) {
     if (data == null || data.length == 0) {
       return null;

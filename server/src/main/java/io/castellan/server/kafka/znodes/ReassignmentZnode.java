@@ -7,15 +7,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /admin/reassign_partitions}: a tool's wish to move partitions.
+ * The znode {@code /admin/reassign_partitions}, through which tools request partition
+ * reassignments.
  *
- * @param targets where each partition is to be
+ * @param targets the target replicas of each partition
  */
 public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
-  /** Its path. */
   public static final String PATH = "/admin/reassign_partitions";
 
-  /** The contents. */
   public byte[] write() {
     return JsonText.object(
         json -> {
@@ -32,7 +31,6 @@ public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
         });
   }
 
-  /** Reads the contents. */
   public static ReassignmentZnode read(byte @Nullable [] data) {
     Map<TopicPartition, List<Integer>> targets = new LinkedHashMap<>();
     for (JsonObject partition : JsonObject.parse(PATH, data).objects("partitions")) {

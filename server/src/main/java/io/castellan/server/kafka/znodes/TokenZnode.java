@@ -5,32 +5,33 @@ import io.castellan.server.kafka.delegation.DelegationToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /delegation_token/tokens/<id>}: a delegation token without its secret (KIP-48). */
+/**
+ * The znodes {@code /delegation_token/tokens/<id>}, which store delegation tokens without their
+ * HMAC (KIP-48).
+ */
 public final class TokenZnode {
-  /** The node above all tokens. */
   public static final String PARENT = "/delegation_token/tokens";
 
-  /** The node above the words to all brokers that a token is to be read again. */
+  /** The parent of the token change notifications. */
   public static final String CHANGES = "/delegation_token/token_changes";
 
-  /** What the path of such a word starts with; its data is the token's id. */
+  /** The path prefix of a change notification, whose data is the token ID. */
   public static final String CHANGE_PREFIX = CHANGES + "/token_change_";
 
   private static final int VERSION = 3;
 
   private TokenZnode() {}
 
-  /** What is made where it is missing, parents before children. */
+  /** Returns the paths of the parent znodes, parents before children. */
   public static List<String> parents() {
     return List.of("/delegation_token", PARENT, CHANGES);
   }
 
-  /** Where a token stands. */
   public static String path(String tokenId) {
     return PARENT + "/" + tokenId;
   }
 
-  /** The contents, version 3. */
+  /** Encodes a token in format version 3. */
   public static byte[] write(DelegationToken token) {
     return JsonText.object(
         json -> {
@@ -50,9 +51,9 @@ public final class TokenZnode {
   }
 
   /**
-   * Reads the contents, of versions 1 to 3.
+   * Parses a token of format version 1 to 3.
    *
-   * @throws ZnodeFormatException when they cannot be understood
+   * @throws ZnodeFormatException if the data is invalid
    */
   public static DelegationToken read(String path, byte @Nullable [] data) {
     JsonObject json = JsonObject.parse(path, data);

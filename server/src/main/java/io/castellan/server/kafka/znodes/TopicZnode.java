@@ -11,48 +11,44 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /brokers/topics/<topic>}: where a topic's partitions are to be.
+ * The znode {@code /brokers/topics/<topic>}, which stores a topic's replica assignment.
  *
- * @param partitions by partition number
- * @param topicId null when an old tool or broker made the topic and none was given yet
+ * @param partitions the assignments by partition index
+ * @param topicId null if an older tool or broker created the topic and no ID has been assigned yet
  */
 public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uuid topicId) {
-  /** The parent of all topics. */
   public static final String PARENT = "/brokers/topics";
 
   /**
-   * Where one partition is to be.
+   * The replica assignment of one partition.
    *
-   * @param replicas broker ids, the preferred leader first; while it is being reassigned, the
-   *     target followed by what goes away
-   * @param adding what a reassignment adds; empty when there is none
-   * @param removing what a reassignment takes away; empty when there is none
+   * @param replicas the assigned replicas, preferred leader first; during a reassignment, the
+   *     target replicas followed by those being removed
+   * @param adding the replicas that a reassignment is adding
+   * @param removing the replicas that a reassignment is removing
    */
   public record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
-    /** Copies the lists. */
     public Assignment {
       replicas = List.copyOf(replicas);
       adding = List.copyOf(adding);
       removing = List.copyOf(removing);
     }
 
-    /** Where a partition is that is not being reassigned. */
+    /** Returns an assignment without an ongoing reassignment. */
     public static Assignment of(List<Integer> replicas) {
       return new Assignment(replicas, List.of(), List.of());
     }
 
-    /** Whether a reassignment is under way. */
     public boolean isBeingReassigned() {
       return !adding.isEmpty() || !removing.isEmpty();
     }
   }
 
-  /** The path of a topic. */
   public static String path(String topic) {
     return PARENT + "/" + topic;
   }
 
-  /** The contents: version 3, with the id if it has one, whose brokers know it by that. */
+  /** Encodes the znode in format version 3, with the topic ID if there is one. */
   public byte[] write() {
     return JsonText.object(
         json -> {
@@ -85,7 +81,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     }
   }
 
-  /** Reads any version. */
+  /** Parses any format version. */
   public static TopicZnode read(String topic, byte @Nullable [] data) {
     String path = path(topic);
     JsonObject json = JsonObject.parse(path, data);
@@ -93,12 +89,13 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     JsonObject adding = json.objectOrEmpty("adding_replicas");
     JsonObject removing = json.objectOrEmpty("removing_replicas");
     SortedMap<Integer, Assignment> partitions = new TreeMap<>();
-    // Thousands of partitions have a handful of assignments between them.
+    // Thousands of partitions share a few distinct assignments, so reuse the instances.
     Map<List<Integer>, Assignment> known = new HashMap<>();
     for (String partition : assigned.keys()) {
       List<Integer> replicas = assigned.ints(partition);
       if (replicas.isEmpty()) {
-        throw new ZnodeFormatException(path, "partition: " + partition + ": []; expected: brokers");
+        throw new ZnodeFormatException(
+            path, "partition " + partition + " has an empty replica list");
       }
       partitions.put(
           number(path, partition),
@@ -113,7 +110,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     try {
       return new TopicZnode(partitions, id == null ? null : Uuid.parse(id));
     } catch (IllegalArgumentException e) {
-      throw new ZnodeFormatException(path, "topic_id: " + id + "; expected: a uuid in base64");
+      throw new ZnodeFormatException(path, "topic_id: " + id + "; expected: a Base64 UUID");
     }
   }
 

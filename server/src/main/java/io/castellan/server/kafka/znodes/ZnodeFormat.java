@@ -1,26 +1,27 @@
 package io.castellan.server.kafka.znodes;
 
 /**
- * What {@code inter.broker.protocol.version} decides about the contents of znodes: brokers of an
- * older release must be able to read what we write.
+ * The znode formats implied by {@code inter.broker.protocol.version}, which ensure that older
+ * brokers can read what this broker writes.
  *
- * @param brokerVersion version of a broker's registration: 4, or 5 from 2.7 (KIP-584)
- * @param topicIds whether topics get ids: from 2.8 (KIP-516)
- * @param featureVersion version of {@code /feature}: 0 not written, 1 from 2.7, 2 from 3.3
- * @param recoveryState whether a partition's state may say that its leader is recovering: from 3.2
+ * @param brokerVersion the version of the broker registration: 4, or 5 from 2.7 (KIP-584)
+ * @param topicIds whether topics get IDs, from 2.8 (KIP-516)
+ * @param featureVersion the version of {@code /feature}: 0 if features are disabled, 1 from 2.7, 2
+ *     from 3.3
+ * @param recoveryState whether a partition state may include the leader recovery state, from 3.2
  *     (KIP-704)
  */
 public record ZnodeFormat(
     int brokerVersion, boolean topicIds, int featureVersion, boolean recoveryState) {
 
-  /** What a stock 3.9 broker writes when nothing is configured. */
+  /** The format of Apache Kafka 3.9 with its default config. */
   public static final ZnodeFormat LATEST = of("3.9");
 
   /**
-   * The format of a version.
+   * Returns the format for a protocol version.
    *
    * @param interBrokerProtocolVersion such as {@code 2.7}, {@code 3.9-IV0} or {@code 0.10.2}
-   * @throws IllegalArgumentException when the text is no such version
+   * @throws IllegalArgumentException if the text is not a valid version
    */
   public static ZnodeFormat of(String interBrokerProtocolVersion) {
     String[] parts = interBrokerProtocolVersion.split("[.-]", -1);

@@ -1,16 +1,10 @@
 package io.castellan.server.kafka.znodes;
 
-/** A znode's contents are not what their place in the tree promises. Its text names the path. */
+/** Thrown when a znode's data cannot be parsed. The message names the path. */
 public final class ZnodeFormatException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * Makes an exception.
-   *
-   * @param path the znode
-   * @param reason what is wrong with it
-   */
   public ZnodeFormatException(String path, String reason) {
-    super("znode: " + path + " (" + reason + ")");
+    super("Invalid znode " + path + " (" + reason + ")");
   }
 }

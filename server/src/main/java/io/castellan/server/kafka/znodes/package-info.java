@@ -1,15 +1,15 @@
 /**
- * The znode layout of a ZooKeeper-mode cluster: one class per kind of znode, with its path and its
- * contents in every version that a stock broker or tool has written.
+ * The znode layout of a ZooKeeper-mode Kafka cluster. Each kind of znode has one class, which
+ * defines its path and parses every version that Apache Kafka's brokers and tools have written.
  *
- * <p>Paths are relative to the chroot. Readers go by the keys that are present, not by the version
- * number, and ignore keys that they do not know; writers write what a stock broker of the same
- * {@code inter.broker.protocol.version} does, in the same order of keys, so that a dump of the tree
- * compares equal. Nothing here is written needlessly: data versions serve as partition epochs and
- * as fencing tokens.
+ * <p>Paths are relative to the chroot. Parsers rely on the keys that are present rather than on the
+ * version number, and ignore unknown keys. Writers produce the same JSON, in the same key order, as
+ * an Apache Kafka broker with the same {@code inter.broker.protocol.version}, so dumps of the tree
+ * compare equal. Znodes must not be rewritten needlessly, because their data versions serve as
+ * partition epochs and fencing tokens.
  *
- * <p>Rejected: data binding. The contents are small, their shapes are few, and an old tool's
- * liberties (a number written as a string) are easier to allow by hand.
+ * <p>JSON data binding is not used: the documents are small and few, and quirks of old tools, such
+ * as numbers written as strings, are easier to accept by hand.
  */
 @NullMarked
 package io.castellan.server.kafka.znodes;

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The authorizer's own session keeps its ACLs current, and never drops them by accident. */
+/**
+ * Tests that the authorizer's own ZooKeeper session keeps its ACLs current and never drops them by
+ * accident.
+ */
 class AclSessionTest extends MemberFixture {
   private static final String CHROOT = "/acls";
   private static final String CHANGES = CHROOT + "/kafka-acl-changes";
@@ -31,7 +34,7 @@ class AclSessionTest extends MemberFixture {
   private AclSession session;
   private AclStore store;
 
-  /** Starts without the chroot, and ends with one protected topic. */
+  /** Opens the session without an existing chroot and creates an ACL for one topic. */
   @BeforeEach
   void open() throws Exception {
     session =
@@ -62,14 +65,14 @@ class AclSessionTest extends MemberFixture {
   }
 
   @Test
-  void dropsTheLastAclIfItWasDeletedDuringSessionExpiry() throws Exception {
+  void dropsLastAclIfDeletedDuringSessionExpiry() throws Exception {
     delete(path("first"));
     expireAndAwaitReload();
     assertEquals(Set.of(), protectedTopics());
   }
 
   @Test
-  void keepsAclsAndFollowsChangesAfterZooKeeperLostItsData() throws Exception {
+  void keepsAclsAndTracksChangesAfterZooKeeperDataLoss() throws Exception {
     delete(path("first"));
     delete(FIRST_CHANGE);
     delete(CHANGES);
@@ -83,7 +86,7 @@ class AclSessionTest extends MemberFixture {
   }
 
   @Test
-  void reloadsAfterAChangeNotificationThatItCannotRead() throws Exception {
+  void reloadsAfterUnparsableChangeNotification() throws Exception {
     writeAcl("later");
     notifyChange("malformed");
     awaitProtected("first", "later");
@@ -94,7 +97,7 @@ class AclSessionTest extends MemberFixture {
     zookeeper.expireAllExcept(tool.sessionId());
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (store.table() == before && System.nanoTime() < deadline) {
-      exists(CHROOT); // a round trip, instead of spinning
+      exists(CHROOT); // A round trip avoids busy spinning.
     }
     assertNotSame(before, store.table(), "the ACLs were not reloaded");
   }

@@ -24,15 +24,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Access rules as a broker reads them from ZooKeeper, and writes them there. */
+/** Tests how a broker loads ACLs from ZooKeeper and writes them. */
 class AclStoreTest extends MemberFixture {
   private static final int RESOURCES = 1000;
   private static final int TOGETHER = 500;
   private static final AccessRule RULE = new AccessRule("User:eve", "*", Operation.READ, true);
 
-  /** A table made anew with each of them would take minutes where there are tens of thousands. */
+  /** Rebuilding the snapshot per resource would take minutes with tens of thousands of ACLs. */
   @Test
-  void manyAreTakenUpTogether() throws Exception {
+  void initialLoadPublishesOneSnapshot() throws Exception {
     put("/kafka-acl", null);
     put("/kafka-acl/Topic", null);
     for (int from = 0; from < RESOURCES; from += TOGETHER) {
@@ -56,14 +56,17 @@ class AclStoreTest extends MemberFixture {
       tables.add(member.accessRules().table());
     }
     tables.add(member.accessRules().table());
-    assertEquals(2, tables.size(), "the first, which is empty, and that of all");
+    assertEquals(2, tables.size(), "expected the initial empty snapshot and the complete one");
     assertEquals(RESOURCES, member.accessRules().table().rules().size());
     assertEquals(Decision.ALLOWED, decision(member, topic(7)));
   }
 
-  /** The answer to a write was lost, and it was repeated: nobody has told of it yet. */
+  /**
+   * Models a write that was applied but retried after a lost response, so no notification has been
+   * sent yet.
+   */
   @Test
-  void whatStandsThereAsItWasWrittenIsToldToAll() throws Exception {
+  void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
     ClusterMember member = joined("");
     member.accessRules().follow().get(20, TimeUnit.SECONDS);
     CompletableFuture<ErrorCode> done = new CompletableFuture<>();

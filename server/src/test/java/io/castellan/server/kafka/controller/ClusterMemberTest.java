@@ -32,10 +32,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A broker's membership on a stock ZooKeeper; a second client plays the tools. */
+/** Tests cluster membership against Apache ZooKeeper. A second client acts as the admin tools. */
 final class ClusterMemberTest extends MemberFixture {
   @Test
-  void makesTheTreeRegistersAndBecomesController() throws Exception {
+  void createsZnodesRegistersAndBecomesController() throws Exception {
     ClusterMember member = joined("");
     assertEquals(BROKER, member.image().controllerId());
     assertTrue(member.isController());
@@ -56,14 +56,14 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void livesUnderAChroot() throws Exception {
+  void usesChroot() throws Exception {
     joined("/kafka/a");
     assertEquals(KeeperError.OK, exists("/kafka/a/brokers/ids/3"));
     assertEquals(KeeperError.NO_NODE, exists("/brokers"));
   }
 
   @Test
-  void servesATopicThatAnOldToolWrote() throws Exception {
+  void servesTopicCreatedDirectlyInZooKeeper() throws Exception {
     ClusterMember member = joined("");
     put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"1\":[3],\"0\":[3]}}");
@@ -80,7 +80,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void createsGrowsAndDeletesATopic() throws Exception {
+  void createsExpandsAndDeletesTopic() throws Exception {
     ClusterMember member = joined("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>(Map.of(0, List.of(3)));
     assertEquals(ErrorCode.NONE, create(member, "t", replicas));
@@ -108,7 +108,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void settingsThatWereLeftWithoutATopicMakeRoomForThoseOfTheNextOne() throws Exception {
+  void topicCreationOverwritesLeftoverConfig() throws Exception {
     ClusterMember member = joined("");
     put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
@@ -117,7 +117,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void takesUpTheStatesThatComeWithATopic() throws Exception {
+  void adoptsPartitionStatesCreatedWithTopic() throws Exception {
     ClusterMember member = joined("");
     String state =
         "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";
@@ -151,7 +151,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void finishesWhatAnEarlierControllerBegan() throws Exception {
+  void completesPartitionCreationStartedByPreviousController() throws Exception {
     ClusterMember member = joined("");
     put("/brokers/topics", null);
     put("/brokers/topics/half", "{\"version\":1,\"partitions\":{\"0\":[9]}}");
@@ -173,7 +173,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void followsChangedSettings() throws Exception {
+  void tracksDynamicConfigChanges() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     set(member, "topics/t", Map.of("retention.ms", "7"));
@@ -188,9 +188,12 @@ final class ClusterMemberTest extends MemberFixture {
     shows(member, now -> "y".equals(now.brokerConfig("<default>").get("x")));
   }
 
-  /** The only one in sync is gone; who has less may lead from when the cluster says so. */
+  /**
+   * The only ISR member is offline, so the other replica is elected once the cluster default allows
+   * it.
+   */
   @Test
-  void anUncleanElectionIsHeldAsSoonAsTheClusterAllowsIt() throws Exception {
+  void electsUncleanLeaderAsSoonAsClusterDefaultEnablesIt() throws Exception {
     for (String path : List.of("/brokers", "/brokers/topics")) {
       put(path, null);
     }
@@ -211,7 +214,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void knowsTheUsersBeforeItJoins() throws Exception {
+  void loadsUserConfigsBeforeJoining() throws Exception {
     joined("");
     put("/config/users/alice%20b", "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}");
     ClusterMember starting = member("");
@@ -222,7 +225,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void refusesAnIdThatIsTaken() throws Exception {
+  void failsToJoinWhenBrokerIdIsInUse() throws Exception {
     joined("");
     Map<String, String> impatient = properties("");
     impatient.put("zookeeper.session.timeout.ms", "1000");
@@ -232,12 +235,14 @@ final class ClusterMemberTest extends MemberFixture {
         assertThrows(
             ExecutionException.class,
             () -> second.join(new Host(), () -> ENDPOINTS, () -> false).get(60, TimeUnit.SECONDS));
-    assertTrue(e.toString().contains("broker id 3: /brokers/ids/3 is held by"), e.toString());
+    assertTrue(
+        e.toString().contains("Cannot register broker ID 3: /brokers/ids/3 is held by"),
+        e.toString());
   }
 
-  /** A stock one, say, which leaves nothing behind that its session could be ended with. */
+  /** Models a killed Apache Kafka broker, which leaves no session key to close its session with. */
   @Test
-  void waitsForTheSessionOfABrokerThatWasKilled() throws Exception {
+  void waitsForSessionOfKilledBrokerToExpire() throws Exception {
     ClusterMember heir = member("");
     heir.identify(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     String path = "/brokers/ids/" + BROKER;
@@ -258,7 +263,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void takesItsPlaceAgainAtOnceAfterItWasKilled() throws Exception {
+  void registersImmediatelyAfterKillUsingStoredSessionKey() throws Exception {
     joined("");
     Path session = dir.resolve("session");
     Path copy = dir.resolve("copy");
@@ -271,14 +276,14 @@ final class ClusterMemberTest extends MemberFixture {
             toolLane,
             copy);
     heir.identify(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    members.get(0).close(); // its session is closed already; it must not come back
+    members.get(0).close(); // Its session is already closed; keep it from reconnecting.
     heir.join(new Host(), () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
     members.set(0, heir);
     assertTrue(heir.isController());
   }
 
   @Test
-  void generatesABrokerIdWhenNoneIsGiven() throws Exception {
+  void generatesBrokerIdWhenNoneIsConfigured() throws Exception {
     Map<String, String> properties = properties("");
     properties.put("broker.id", "-1");
     ClusterMember member = member(MemberSettings.of(BrokerConfig.of(properties)), null);
@@ -290,7 +295,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void saysWhenZooKeeperIsNotThere() throws Exception {
+  void failsWhenZooKeeperIsUnreachable() throws Exception {
     zookeeper.close();
     Map<String, String> properties = properties("");
     properties.put("zookeeper.connection.timeout.ms", "300");
@@ -304,7 +309,7 @@ final class ClusterMemberTest extends MemberFixture {
   }
 
   @Test
-  void handsOutProducerIdsOnce() throws Exception {
+  void allocatesConsecutiveProducerIdBlocks() throws Exception {
     ClusterMember member = joined("");
     assertEquals(new ProducerIdBlock(0, 999), nextBlock(member));
     assertEquals(new ProducerIdBlock(1000, 1999), nextBlock(member));

@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A session that ends while the cluster is read: what it left unread is not gone. */
+/** Tests that a session expiry during a read does not make the unread data look deleted. */
 final class ClusterReaderTest extends MemberFixture {
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final List<Object> told = new ArrayList<>();
 
   @Test
-  void tellsOfNoBrokersWhereItCouldNotReadAll() throws Exception {
+  void reportsNoPartialBrokerListOnSessionExpiry() throws Exception {
     put("/brokers", null);
     put("/brokers/ids", null);
     put("/brokers/ids/1", "{}");
@@ -30,7 +30,7 @@ final class ClusterReaderTest extends MemberFixture {
   }
 
   @Test
-  void tellsOfNoTopicsWhereItCouldNotReadAll() throws Exception {
+  void reportsNoPartialTopicListOnSessionExpiry() throws Exception {
     put("/brokers", null);
     put("/brokers/topics", null);
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[1]}}");
@@ -40,7 +40,7 @@ final class ClusterReaderTest extends MemberFixture {
     assertEquals(List.of(), told);
   }
 
-  /** The first answer is there when the session ends, and what is asked for upon it fails. */
+  /** Ends the session after the first response has arrived, so that the follow-up reads fail. */
   private void readThroughAnExpiry(Consumer<ClusterReader> reading) throws Exception {
     ZkClient client =
         ZkClient.start(
@@ -49,7 +49,7 @@ final class ClusterReaderTest extends MemberFixture {
             tasks::add,
             new Silent());
     reading.accept(new ClusterReader(new Znodes(client, new ZnodeAccess(false))));
-    nextTask().run(); // the session stands
+    nextTask().run(); // Handles the session's connect event.
     Runnable answer = nextTask();
     client.close();
     answer.run();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The controller is a socket whose every byte the test decides. */
+/** Tests producer ID allocation against a scripted controller socket. */
 class ControllerProducerIdsTest {
   private static final ProducerIdBlock FROM_ZOOKEEPER = new ProducerIdBlock(0, 999);
 
@@ -58,7 +58,7 @@ class ControllerProducerIdsTest {
   }
 
   @Test
-  void takesTheBlockThatTheControllerGives() throws Exception {
+  void usesBlockFromController() throws Exception {
     CompletableFuture<@Nullable ProducerIdBlock> block = reserve(link);
     try (Socket socket = controller.accept()) {
       answer(socket, knows(ApiKey.ALLOCATE_PRODUCER_IDS));
@@ -70,13 +70,16 @@ class ControllerProducerIdsTest {
   }
 
   @Test
-  void takesItFromZooKeeperWhereTheControllerIsOfNoHelp() throws Exception {
+  void fallsBackToZooKeeperWhenControllerCannotAllocate() throws Exception {
     assertEquals(FROM_ZOOKEEPER, reserve(null).get(10, TimeUnit.SECONDS));
     CompletableFuture<@Nullable ProducerIdBlock> old = reserve(link);
     try (Socket socket = controller.accept()) {
       answer(socket, knows(ApiKey.ALTER_PARTITION));
       assertEquals(FROM_ZOOKEEPER, old.get(10, TimeUnit.SECONDS));
-      assertEquals(FROM_ZOOKEEPER, reserve(link).get(10, TimeUnit.SECONDS), "no answer at all");
+      assertEquals(
+          FROM_ZOOKEEPER,
+          reserve(link).get(10, TimeUnit.SECONDS),
+          "falls back when the controller does not respond");
     }
   }
 
@@ -91,7 +94,7 @@ class ControllerProducerIdsTest {
     return block;
   }
 
-  /** An answer to ApiVersions 0 that lists one API. */
+  /** Returns an ApiVersions v0 response that lists one API. */
   private static byte[] knows(ApiKey api) {
     ByteBuffer answer = ByteBuffer.allocate(12);
     answer.putShort((short) 0).putInt(1).putShort(api.id()).putShort((short) 0);
@@ -99,13 +102,13 @@ class ControllerProducerIdsTest {
     return answer.array();
   }
 
-  /** Answers the next request, and returns which API it was for. */
+  /** Responds to the next request and returns its API key. */
   private static short answer(Socket socket, byte[] body) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     byte[] request = in.readNBytes(in.readInt());
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(4 + body.length);
-    out.write(request, 4, 4); // the correlation id, after the API and its version
+    out.write(request, 4, 4); // The correlation ID follows the API key and version.
     out.write(body);
     out.flush();
     return ByteBuffer.wrap(request).getShort();

@@ -15,11 +15,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A broker that is elected again. */
+/** Tests a broker that is re-elected as controller. */
 final class ControllerTermsTest extends MemberFixture {
-  /** A large topic's deletion, say, goes on writing for a while. */
+  /**
+   * Writes from an earlier epoch can still be in flight, for example while a large topic is
+   * deleted.
+   */
   @Test
-  void whatIsLeftOfATermEndsNoLaterOne() throws Exception {
+  void fencedWriteFromEarlierEpochDoesNotCauseResignation() throws Exception {
     put("/controller_epoch", "2");
     BlockingQueue<String> fenced = new LinkedBlockingQueue<>();
     try (ZkClient client =
@@ -30,7 +33,7 @@ final class ControllerTermsTest extends MemberFixture {
             new Silent())) {
       Znodes znodes = new Znodes(client, new ZnodeAccess(false));
       lane.execute(() -> elect(terms(znodes, fenced), fenced));
-      assertEquals("of the last", fenced.poll(60, TimeUnit.SECONDS));
+      assertEquals("current epoch write succeeded", fenced.poll(60, TimeUnit.SECONDS));
       assertEquals("resigns", fenced.poll(60, TimeUnit.SECONDS));
     }
   }
@@ -41,7 +44,7 @@ final class ControllerTermsTest extends MemberFixture {
     FencedWrites ofTheFirst = terms.writes(1, another);
     terms.onElected(2, 0);
     ofTheFirst.write(List.of(), unfenced -> fenced.add("not fenced"));
-    terms.writes(2, 0).write(List.of(), unfenced -> fenced.add("of the last"));
+    terms.writes(2, 0).write(List.of(), unfenced -> fenced.add("current epoch write succeeded"));
     terms.writes(2, another).write(List.of(), unfenced -> fenced.add("not fenced"));
   }
 

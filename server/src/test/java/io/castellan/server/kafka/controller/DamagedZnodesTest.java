@@ -23,10 +23,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Znodes that somebody has written by hand: each harms what it is about, and nothing else. */
+/** Tests that a corrupt znode affects only the resource that it describes. */
 final class DamagedZnodesTest extends MemberFixture {
   @Test
-  void letsNobodyInByRulesThatItCannotRead() throws Exception {
+  void deniesAccessWhenAclZnodeIsCorrupt() throws Exception {
     ClusterMember member = joined("");
     put("/kafka-acl", null);
     put("/kafka-acl/Topic", null);
@@ -44,7 +44,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aDamagedClusterIdEndsTheStartInWordsThatNameIt() throws Exception {
+  void corruptClusterIdFailsStartupWithPathInMessage() throws Exception {
     put("/cluster", null);
     put("/cluster/id", "{");
     CompletableFuture<?> start = member("").identify(OptionalInt.empty());
@@ -54,7 +54,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aDamagedFeatureNodeDoesNotKeepABrokerOut() throws Exception {
+  void corruptFeatureZnodeDoesNotPreventJoining() throws Exception {
     put("/feature", "{");
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
@@ -62,7 +62,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aDamagedStateHoldsUpNeitherAStopNorADeletion() throws Exception {
+  void corruptPartitionStateBlocksNeitherShutdownNorDeletion() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
@@ -84,7 +84,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aTopicThatNobodyUnderstandsKeepsNoOtherFromItsLeader() throws Exception {
+  void corruptTopicDoesNotBlockLeaderElectionOfOthers() throws Exception {
     ClusterMember member = joined("");
     put("/brokers/topics/bad", "{");
     put("/brokers/topics/nowhere", "{\"version\":1,\"partitions\":{\"0\":[]}}");
@@ -106,7 +106,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aTopicThatNobodyUnderstandsIsForgottenWhenItIsRemoved() throws Exception {
+  void corruptTopicIsRemovedFromImageWhenItsZnodeIsDeleted() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
@@ -122,7 +122,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void noProducerIdsAreMadeUp() throws Exception {
+  void allocatesNoProducerIdsFromCorruptBlockZnode() throws Exception {
     ClusterMember member = joined("");
     put("/latest_producer_id_block", "nonsense");
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
@@ -130,9 +130,9 @@ final class DamagedZnodesTest extends MemberFixture {
     assertNull(block.get(10, TimeUnit.SECONDS));
   }
 
-  /** No tool wishes for anything while a wish is there. */
+  /** Tools cannot submit a new request while the znode exists. */
   @Test
-  void wishesThatNobodyUnderstandsMakeRoomForOthers() throws Exception {
+  void deletesCorruptReassignmentAndElectionZnodes() throws Exception {
     joined("");
     for (String damaged : List.of("{", "", "{\"version\":1,\"partitions\":[]}")) {
       for (String path :
@@ -144,7 +144,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void noticesThatNobodyUnderstandsHideNoOthers() throws Exception {
+  void corruptNotificationsDoNotBlockValidOnes() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
@@ -156,11 +156,11 @@ final class DamagedZnodesTest extends MemberFixture {
     eventually("/log_dir_event_notification/log_dir_event_0000000000", KeeperError.NO_NODE);
     eventually("/log_dir_event_notification/log_dir_event_0000000001", KeeperError.NO_NODE);
     eventually("/isr_change_notification/isr_change_0000000000", KeeperError.NO_NODE);
-    host.next(); // it is asked which replicas it has left
+    host.next(); // The valid event makes the controller resend LeaderAndIsr.
   }
 
   @Test
-  void anotherControllerIsElectedWhereNobodyCanTellWhoItIs() throws Exception {
+  void electsNewControllerWhenControllerZnodeIsCorrupt() throws Exception {
     ClusterMember member = joined("");
     put("/controller", "{");
     eventuallyHolds("/controller_epoch", "2");
@@ -170,7 +170,7 @@ final class DamagedZnodesTest extends MemberFixture {
   }
 
   @Test
-  void aControllerIsElectedOnceItsEpochIsMended() throws Exception {
+  void electsControllerOnceCorruptEpochZnodeIsFixed() throws Exception {
     ClusterMember member = joined("");
     put("/controller_epoch", "x");
     delete("/controller");
@@ -182,9 +182,9 @@ final class DamagedZnodesTest extends MemberFixture {
     shows(member, now -> leads(now, "t", 0));
   }
 
-  /** To count from 0 again would have every broker refuse what controllers say. */
+  /** Brokers would reject a controller whose epoch restarted from 0. */
   @Test
-  void aControllerIsElectedWhereTheCountOfControllersWasRemoved() throws Exception {
+  void continuesControllerEpochAfterEpochZnodeIsDeleted() throws Exception {
     ClusterMember member = joined("");
     delete("/controller");
     eventuallyHolds("/controller_epoch", "2");
@@ -198,7 +198,7 @@ final class DamagedZnodesTest extends MemberFixture {
   private static void awaitResignation(ClusterMember member) throws Exception {
     boolean resigned = false;
     for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10); !resigned; ) {
-      assertTrue(System.nanoTime() < end, "still the controller");
+      assertTrue(System.nanoTime() < end, "the broker did not resign as controller");
       CompletableFuture<Boolean> answer = new CompletableFuture<>();
       member.askController(desk -> answer.complete(desk == null));
       resigned = answer.get(10, TimeUnit.SECONDS);

@@ -6,12 +6,12 @@ import io.castellan.zk.protocol.KeeperError;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Settings as they are changed in ZooKeeper, by several at once. */
+/** Tests concurrent updates of entity configs in ZooKeeper. */
 class EntityAdminTest extends MemberFixture {
   private static final String USER = "users/alice";
 
   @Test
-  void nobodyWritesOverWhatHeHasNotSeen() throws Exception {
+  void rejectsWriteBasedOnStaleVersion() throws Exception {
     ClusterMember member = joined("");
     EntityAdmin.Stored nothing = stored(member, USER);
     assertEquals("NONE", replace(member, USER, nothing, Map.of("a", "1")));
@@ -25,9 +25,9 @@ class EntityAdminTest extends MemberFixture {
     assertEquals(Map.of("a", "1", "b", "1"), stored(member, USER).settings());
   }
 
-  /** As after a write whose answer was lost, and which was repeated. */
+  /** Models a write that was applied but retried after a lost response. */
   @Test
-  void whatStandsThereAlreadyWasWritten() throws Exception {
+  void treatsConflictWithIdenticalContentAsSuccess() throws Exception {
     ClusterMember member = joined("");
     EntityAdmin.Stored nothing = stored(member, USER);
     put("/config/users/alice", "{\"version\":1,\"config\":{\"a\":\"1\"}}");
@@ -36,7 +36,7 @@ class EntityAdminTest extends MemberFixture {
   }
 
   @Test
-  void anEntityGoesWithItsLastSettingUnlessOthersStandBelowIt() throws Exception {
+  void deletesEmptyEntityUnlessItHasChildren() throws Exception {
     ClusterMember member = joined("");
     String client = USER + "/clients/app";
     set(member, USER, Map.of("a", "1"));
@@ -48,7 +48,7 @@ class EntityAdminTest extends MemberFixture {
   }
 
   @Test
-  void whatZooKeeperTakesFromNobodyIsRefusedForGood() throws Exception {
+  void rejectsOversizedConfigWithPolicyViolation() throws Exception {
     ClusterMember member = joined("");
     EntityAdmin.Stored nothing = stored(member, USER);
     assertEquals(

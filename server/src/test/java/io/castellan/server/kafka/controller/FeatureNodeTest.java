@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** {@code /feature}, by which brokers of different releases know what they can write. */
+/** Tests how brokers of different releases use {@code /feature} to choose a znode format. */
 final class FeatureNodeTest extends MemberFixture {
   private static final String VERSION = "inter.broker.protocol.version";
 
   @Test
-  void whoComesToAnOldClusterWritesAsItDoes() throws Exception {
+  void adoptsZnodeFormatOfOldCluster() throws Exception {
     ClusterMember old = member(settings(Map.of(VERSION, "2.6")), null);
     old.identify(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     old.join(host, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
@@ -35,7 +35,7 @@ final class FeatureNodeTest extends MemberFixture {
   }
 
   @Test
-  void saysThatOthersMayNotUnderstandWhatItIsToldToWrite() throws Exception {
+  void warnsWhenProtocolVersionIsNewerThanCluster() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
     Logger logger = (Logger) LoggerFactory.getLogger(ClusterFormat.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -51,11 +51,16 @@ final class FeatureNodeTest extends MemberFixture {
       logger.detachAppender(lines);
     }
     assertEquals(1, lines.list.size());
-    assertTrue(lines.list.get(0).getFormattedMessage().startsWith(VERSION + ": 3.9, in a cluster"));
+    assertTrue(
+        lines
+            .list
+            .get(0)
+            .getFormattedMessage()
+            .startsWith(VERSION + " is 3.9, but the cluster's znodes"));
   }
 
   @Test
-  void doesNotJoinWhereAllHaveAgreedOnWhatItDoesNotKnow() throws Exception {
+  void failsToJoinWhenFinalizedFeatureLevelIsUnsupported() throws Exception {
     put(
         "/feature",
         "{\"features\":{\"transaction.version\":{\"max_version_level\":9}},"
@@ -66,7 +71,8 @@ final class FeatureNodeTest extends MemberFixture {
     ExecutionException failed =
         assertThrows(ExecutionException.class, () -> joined.get(10, TimeUnit.SECONDS));
     assertTrue(
-        String.valueOf(failed.getMessage()).contains("/feature: transaction.version has level 9"),
+        String.valueOf(failed.getMessage())
+            .contains("/feature: the cluster has finalized transaction.version at level 9"),
         failed::toString);
   }
 

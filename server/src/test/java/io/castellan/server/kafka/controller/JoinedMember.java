@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A broker that has joined its cluster on a stock ZooKeeper, as broker 0 with one PLAINTEXT
- * listener; its replicas take every role at once.
+ * A cluster member that has joined on Apache ZooKeeper as broker 0 with one PLAINTEXT listener. Its
+ * replicas accept every controller request immediately.
  */
 public final class JoinedMember implements AutoCloseable {
   private static final int PATIENCE_S = 60;
@@ -66,7 +66,7 @@ public final class JoinedMember implements AutoCloseable {
     return member;
   }
 
-  /** Its replicas. */
+  /** Returns the stub for the broker's replicas. */
   public PartitionHost host() {
     return host;
   }
@@ -75,7 +75,7 @@ public final class JoinedMember implements AutoCloseable {
     return config;
   }
 
-  /** Wait until the image shows something. */
+  /** Waits for a cluster image that satisfies the condition. */
   public ClusterImage shows(Predicate<ClusterImage> wanted) throws Exception {
     CompletableFuture<ClusterImage> shown = new CompletableFuture<>();
     member.await(
@@ -94,7 +94,7 @@ public final class JoinedMember implements AutoCloseable {
     transport.close();
   }
 
-  /** Does as it is told. */
+  /** Completes every request successfully without doing anything. */
   private static final class WillingHost implements PartitionHost {
     @Override
     public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsr decision) {

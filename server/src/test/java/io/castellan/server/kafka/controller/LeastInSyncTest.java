@@ -19,16 +19,19 @@ class LeastInSyncTest {
     return LeastInSync.of(ClusterImage.empty("c").apply(settings), "t", List.of(replicas));
   }
 
-  /** Else one that acknowledges alone would be thought not to, and another might lead instead. */
+  /**
+   * With a higher value, a replica could wrongly be considered an eligible leader although the
+   * leader acknowledged writes alone.
+   */
   @Test
-  void whileBrokersAreChangedOneByOneTheSmallestCounts() {
+  void usesSmallestValueDuringRollingChange() {
     assertEquals(1, of(CHANGED, NOT_YET));
     assertEquals(2, of(CHANGED, CHANGED));
     assertEquals(1, of());
   }
 
   @Test
-  void whatIsSetAtRunTimeCountsForAll() {
+  void dynamicConfigsOverrideStaticValues() {
     settings.putBrokerConfig("<default>", Map.of("min.insync.replicas", "3"));
     assertEquals(3, of(CHANGED, NOT_YET));
     settings.putBrokerConfig("1", Map.of("min.insync.replicas", "2"));

@@ -16,10 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What a broker's membership survives: lost sessions, connections, elections and znodes. */
+/**
+ * Tests that a broker's cluster membership survives lost sessions, connections, elections and
+ * znodes.
+ */
 final class MemberFailuresTest extends MemberFixture {
   @Test
-  void startsAnewWhenItsSessionExpires() throws Exception {
+  void registersAgainAfterSessionExpiry() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
@@ -35,7 +38,7 @@ final class MemberFailuresTest extends MemberFixture {
   }
 
   @Test
-  void standsAgainWhenSomebodyRemovesTheController() throws Exception {
+  void isReelectedAfterControllerZnodeIsDeleted() throws Exception {
     ClusterMember member = joined("");
     delete("/controller");
     eventually("/controller", KeeperError.OK);
@@ -50,21 +53,21 @@ final class MemberFailuresTest extends MemberFixture {
   }
 
   @Test
-  void resignsWhenItsEpochIsOver() throws Exception {
+  void resignsAndIsReelectedWhenWriteIsFenced() throws Exception {
     ClusterMember member = joined("");
     CompletableFuture<KeeperError> raised = new CompletableFuture<>();
     tool.setData("/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
     assertEquals(KeeperError.OK, raised.get(10, TimeUnit.SECONDS));
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    // The write is refused. /controller is still ours, but the epoch may be another one's by now.
+    // The write is fenced. The broker still owns /controller, but must win a new epoch.
     shows(member, now -> leads(now, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":42"));
   }
 
   @Test
-  void makesAStateThatSomebodyRemovedAgain() throws Exception {
+  void recreatesDeletedPartitionState() throws Exception {
     ClusterMember member = joined("");
-    // A broker that says nothing, but listens: who does not is taken for gone.
+    // The fake broker must accept connections, or the controller would consider it down.
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       put("/brokers/ids/9", registration(silent));
       shows(member, now -> now.broker(9) != null);
@@ -77,9 +80,9 @@ final class MemberFailuresTest extends MemberFixture {
     }
   }
 
-  /** Old tools ask nobody whether the brokers exist that they name. */
+  /** Old tools do not check that the assigned brokers exist. */
   @Test
-  void aPartitionOfBrokersThatDoNotExistWaitsForThem() throws Exception {
+  void partitionAssignedToUnknownBrokerWaitsForIt() throws Exception {
     ClusterMember member = joined("");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
     shows(member, now -> leads(now, "t", 0) && leads(now, "t", 2));
@@ -91,9 +94,12 @@ final class MemberFailuresTest extends MemberFixture {
     }
   }
 
-  /** Its port is closed by then, and whoever is elected has to read the whole cluster first. */
+  /**
+   * Its port is closed by then, and each elected controller has to load the whole cluster state
+   * first.
+   */
   @Test
-  void aBrokerThatStopsIsNotElectedOnceMore() throws Exception {
+  void shuttingDownBrokerDoesNotRunForController() throws Exception {
     ClusterMember member = joined("");
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       put("/brokers/ids/99", registration(silent));
@@ -118,9 +124,9 @@ final class MemberFailuresTest extends MemberFixture {
         + "\"host\":\"127.0.0.1\",\"version\":4,\"timestamp\":\"1\"}";
   }
 
-  /** A watch fires once: what it told of was lost for good if the controller did not listen yet. */
+  /** A watch fires only once, so an event during the initial load must not be dropped. */
   @Test
-  void hearsOfBrokersThatComeWhileANewControllerReadsTheCluster() throws Exception {
+  void detectsBrokersThatRegisterDuringControllerLoad() throws Exception {
     ClusterMember member = joined("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 200; partition++) {
@@ -130,7 +136,8 @@ final class MemberFailuresTest extends MemberFixture {
     shows(member, now -> leads(now, "t", 199));
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       delete("/controller");
-      for (int id = 10; id < 50; id++) { // some come before, some while, and some after it reads
+      for (int id = 10; id < 50; id++) {
+        // These register before, during and after the load.
         put("/brokers/ids/" + id, registration(silent));
       }
       shows(member, now -> now.brokers().size() == 41);
@@ -138,7 +145,7 @@ final class MemberFailuresTest extends MemberFixture {
   }
 
   @Test
-  void aReplicaThatHasItsRoleAlreadyHoldsNothingUp() throws Exception {
+  void resentLeaderAndIsrDoesNotBlockMetadataUpdates() throws Exception {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
@@ -150,7 +157,7 @@ final class MemberFailuresTest extends MemberFixture {
   }
 
   @Test
-  void startsAnewWhenItsSessionExpiresWhileAReplicaTakesItsRole() throws Exception {
+  void recoversFromSessionExpiryDuringLeaderAndIsr() throws Exception {
     ClusterMember member = joined("");
     host.hold();
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
@@ -160,7 +167,8 @@ final class MemberFailuresTest extends MemberFixture {
     host.next();
     long before = member.brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
-    host.next(); // the second controller tells it again, and both wait for their answers
+    // The re-elected controller resends the state, and both requests are pending.
+    host.next();
     host.release();
     shows(
         member,
@@ -172,7 +180,7 @@ final class MemberFailuresTest extends MemberFixture {
   }
 
   @Test
-  void startsAnewWhenItsSessionExpiresWithWritesOnTheirWay() throws Exception {
+  void recoversFromSessionExpiryWithWritesInFlight() throws Exception {
     ClusterMember member = joined("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 200; partition++) {

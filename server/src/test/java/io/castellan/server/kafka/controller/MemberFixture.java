@@ -48,7 +48,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A stock ZooKeeper, a broker that joins a cluster there, and a second client that plays the tools.
+ * Test base with an Apache ZooKeeper server, a broker that joins a cluster on it, and a second
+ * client that acts as the admin tools.
  */
 abstract class MemberFixture {
   static final int BROKER = 3;
@@ -134,7 +135,7 @@ abstract class MemberFixture {
     return created.get(10, TimeUnit.SECONDS);
   }
 
-  /** What an entity's settings are in ZooKeeper. */
+  /** Reads an entity's config from ZooKeeper. */
   static EntityAdmin.Stored stored(ClusterMember member, String entityPath) throws Exception {
     CompletableFuture<EntityAdmin.Stored> read = new CompletableFuture<>();
     member.entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
@@ -146,7 +147,10 @@ abstract class MemberFixture {
     assertEquals("NONE", replace(member, entityPath, stored(member, entityPath), settings));
   }
 
-  /** The error, or {@code overtaken}. */
+  /**
+   * Replaces an entity's config and returns the error name, or {@code overtaken} on a version
+   * conflict.
+   */
   static String replace(
       ClusterMember member,
       String entityPath,
@@ -254,8 +258,8 @@ abstract class MemberFixture {
   }
 
   /**
-   * Takes every role, later and on a thread of its own; one that it has already, it calls stale, as
-   * the replicas do.
+   * Records controller requests and completes them asynchronously. Like real replicas, it rejects a
+   * leader epoch that is not newer as stale.
    */
   static final class Host implements PartitionHost {
     private final BlockingQueue<LeaderAndIsr> told = new LinkedBlockingQueue<>();
@@ -273,7 +277,7 @@ abstract class MemberFixture {
       return requireNonNull(answers.poll(10, TimeUnit.SECONDS));
     }
 
-    /** Answer no more until {@link #release}. */
+    /** Delays the results of LeaderAndIsr requests until {@link #release}. */
     void hold() {
       gate = new CompletableFuture<>();
     }
@@ -311,7 +315,7 @@ abstract class MemberFixture {
     }
   }
 
-  /** A tool does not care. */
+  /** Ignores all session events. */
   static final class Silent implements SessionListener {
     @Override
     public void onConnected(SessionKey session) {}

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SessionFileTest {
   @TempDir Path dir;
 
-  /** It lies in one of several log directories, whose failure costs the broker nothing else. */
+  /** The file is in one of several log directories, whose failure must not stop the broker. */
   @Test
-  void aFailedDiskCostsNoMoreThanTheKey() throws Exception {
+  void toleratesDiskFailure() throws Exception {
     FaultyDisk disk = FaultyDisk.over(dir);
     SessionFile file = new SessionFile(disk.root().resolve("session"));
     SessionKey session = new SessionKey(7, new byte[16]);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class StallReporterTest {
   @Test
-  void reportsOneLineForManyPartitionsAndRepeatsItRarely() {
+  void logsOneLineForManyPartitionsAndRateLimitsRepeats() {
     List<Stall> stalls =
         List.of(
             new Stall(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A link to a peer whose every byte the test decides. */
+/** Tests the inter-broker client against a scripted socket. */
 class BrokerLinkTest {
   private static final int TIMEOUT_MS = 400;
 
@@ -47,9 +47,9 @@ class BrokerLinkTest {
   }
 
   @Test
-  void givesEachRequestItsAnswer() throws Exception {
-    CompletableFuture<Short> first = stop(1);
-    CompletableFuture<Short> second = stop(2);
+  void matchesResponsesToRequests() throws Exception {
+    CompletableFuture<Short> first = sendStopReplica(1);
+    CompletableFuture<Short> second = sendStopReplica(2);
     try (Socket socket = peer.accept()) {
       int one = readRequest(socket);
       int two = readRequest(socket);
@@ -61,23 +61,26 @@ class BrokerLinkTest {
   }
 
   @Test
-  void failsWhatABrokenConnectionLeavesOpenAndConnectsAnew() throws Exception {
-    CompletableFuture<Short> lost = stop(1);
+  void failsInFlightRequestsOnDisconnectAndReconnects() throws Exception {
+    CompletableFuture<Short> lost = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       readRequest(socket);
     }
     assertTrue(reason(lost).contains("closed the connection"), reason(lost));
 
-    CompletableFuture<Short> next = stop(2);
+    CompletableFuture<Short> next = sendStopReplica(2);
     try (Socket socket = peer.accept()) {
       answer(socket, readRequest(socket), 0);
       assertEquals((short) 0, soon(next));
     }
   }
 
-  /** Else the peer would close it over a request, which might have been done for all we know. */
+  /**
+   * Otherwise the other broker would close the connection on a request whose outcome is then
+   * unknown.
+   */
   @Test
-  void makesAnotherConnectionBeforeItsSessionEnds() throws Exception {
+  void reconnectsBeforeSaslSessionExpires() throws Exception {
     link.close();
     Transport secured =
         transport.securedBy(
@@ -90,13 +93,13 @@ class BrokerLinkTest {
     CompletableFuture<Boolean> told = new CompletableFuture<>();
     link.onBroken(() -> told.complete(true));
 
-    CompletableFuture<Short> first = stop(1);
+    CompletableFuture<Short> first = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       logIn(socket);
       int one = readRequest(socket);
-      // On the only event loop, what is due later runs later.
+      // There is one event loop, so the session timer has fired once this later task has run.
       secured.eventLoops().next().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get();
-      CompletableFuture<Short> second = stop(2);
+      CompletableFuture<Short> second = sendStopReplica(2);
       answer(socket, one, 11);
       assertEquals((short) 11, soon(first));
       assertEquals(-1, socket.getInputStream().read());
@@ -110,7 +113,7 @@ class BrokerLinkTest {
   }
 
   @Test
-  void aLoginThatWaitsHoldsUpNobodyAndTellsWhyItFails() throws Exception {
+  void slowLoginDoesNotBlockEventLoopAndReportsItsFailure() throws Exception {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     CompletableFuture<String> kdc = new CompletableFuture<>();
     SaslLogin waiting =
@@ -130,28 +133,28 @@ class BrokerLinkTest {
     Transport secured =
         transport.securedBy(new LinkSecurity(null, waiting, 0, Codecs.interpreted()));
     link = link(secured, peer.getLocalPort(), 60_000);
-    CompletableFuture<Short> asked = stop(1);
+    CompletableFuture<Short> asked = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       agree(socket);
       assertTrue(begun.get(10, TimeUnit.SECONDS));
       boolean free = transport.eventLoops().submit(() -> {}).await(10, TimeUnit.SECONDS);
-      kdc.complete("no KDC answers");
+      kdc.complete("KDC is unreachable");
       assertTrue(free);
-      assertTrue(reason(asked).contains("no KDC answers"), reason(asked));
+      assertTrue(reason(asked).contains("KDC is unreachable"), reason(asked));
     }
   }
 
-  /** Whatever the mechanism is. */
+  /** Accepts a SaslHandshake request with any mechanism. */
   private static void agree(Socket socket) throws IOException {
     int handshake = readRequest(socket, ApiKey.SASL_HANDSHAKE);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(10);
     out.writeInt(handshake);
     out.writeShort(0);
-    out.writeInt(0); // no mechanisms
+    out.writeInt(0); // Empty mechanism list.
   }
 
-  /** Whatever the password is. */
+  /** Accepts a SASL login with any credentials. */
   private static void logIn(Socket socket) throws IOException {
     agree(socket);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
@@ -159,24 +162,24 @@ class BrokerLinkTest {
     out.writeInt(12);
     out.writeInt(token);
     out.writeShort(0);
-    out.writeShort(-1); // no message
-    out.writeInt(0); // no token
+    out.writeShort(-1); // Null error message.
+    out.writeInt(0); // Empty token.
     out.flush();
   }
 
   @Test
-  void givesUpAPeerThatDoesNotAnswer() throws Exception {
-    CompletableFuture<Short> never = stop(1);
+  void closesConnectionOnRequestTimeout() throws Exception {
+    CompletableFuture<Short> never = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       readRequest(socket);
-      assertTrue(reason(never).contains("no answer to StopReplica"), reason(never));
+      assertTrue(reason(never).contains("no response to StopReplica"), reason(never));
       assertEquals(-1, socket.getInputStream().read());
     }
   }
 
   @Test
-  void believesNoAnswerOfAnotherRequest() throws Exception {
-    CompletableFuture<Short> asked = stop(1);
+  void rejectsResponseWithWrongCorrelationId() throws Exception {
+    CompletableFuture<Short> asked = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       answer(socket, readRequest(socket) + 5, 0);
       assertTrue(reason(asked).contains("correlation id 5 (expected: 0)"), reason(asked));
@@ -184,8 +187,8 @@ class BrokerLinkTest {
   }
 
   @Test
-  void readsNoAnswerLongerThanItsLimit() throws Exception {
-    CompletableFuture<Short> asked = stop(1);
+  void rejectsOversizedResponse() throws Exception {
+    CompletableFuture<Short> asked = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       readRequest(socket);
       new DataOutputStream(socket.getOutputStream()).writeInt(1 << 30);
@@ -194,10 +197,10 @@ class BrokerLinkTest {
   }
 
   @Test
-  void namesAPeerThatIsNotThere() throws Exception {
+  void includesAddressWhenBrokerIsUnreachable() throws Exception {
     int gone = peer.getLocalPort();
     peer.close();
-    assertTrue(reason(stop(1)).contains("127.0.0.1:" + gone + ": cannot be reached"));
+    assertTrue(reason(sendStopReplica(1)).contains("127.0.0.1:" + gone + ": cannot be reached"));
   }
 
   private static BrokerLink link(Transport through, int port, int timeoutMs) {
@@ -210,7 +213,7 @@ class BrokerLinkTest {
         new LinkSettings("test", 2_000, timeoutMs, 1 << 20));
   }
 
-  private CompletableFuture<Short> stop(int controllerEpoch) {
+  private CompletableFuture<Short> sendStopReplica(int controllerEpoch) {
     CompletableFuture<Short> outcome = new CompletableFuture<>();
     link.send(
         ApiKey.STOP_REPLICA,
@@ -232,7 +235,7 @@ class BrokerLinkTest {
     return outcome;
   }
 
-  /** Returns its correlation id. */
+  /** Reads a StopReplica request and returns its correlation ID. */
   private static int readRequest(Socket socket) throws IOException {
     return readRequest(socket, ApiKey.STOP_REPLICA);
   }
@@ -248,9 +251,9 @@ class BrokerLinkTest {
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(9);
     out.writeInt(correlationId);
-    out.writeByte(0); // no tagged fields in the header
+    out.writeByte(0); // No tagged fields in the header.
     out.writeShort(error);
-    out.writeByte(1); // no partitions
+    out.writeByte(1); // No partition errors.
     out.writeByte(0);
     out.flush();
   }
@@ -261,7 +264,7 @@ class BrokerLinkTest {
 
   private static String reason(CompletableFuture<Short> outcome) throws Exception {
     try {
-      return "answered with " + soon(outcome);
+      return "responded with " + soon(outcome);
     } catch (ExecutionException failed) {
       return String.valueOf(requireNonNull(failed.getCause()).getMessage());
     }

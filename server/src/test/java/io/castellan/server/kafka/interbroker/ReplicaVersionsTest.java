@@ -11,7 +11,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaVersionsTest {
-  /** As stock's from 0.11 on, whose followers are the first to keep records as they are. */
+  /**
+   * The versions match Apache Kafka's from 0.11 on, the first release whose followers store records
+   * unchanged.
+   */
   @ParameterizedTest
   @CsvSource({
     "0.9.0, 5, 0, 1",
@@ -32,16 +35,16 @@ class ReplicaVersionsTest {
     "3.5, 15, 4, 8",
     "3.9, 17, 4, 9",
   })
-  void requestsAreOfTheVersionsThatGoWithTheProtocol(
+  void requestVersionsFollowInterBrokerProtocolVersion(
       String protocol, int fetch, int offsetForLeaderEpoch, int listOffsets) {
     assertEquals(
         new ReplicaVersions(fetch, offsetForLeaderEpoch, listOffsets),
         ReplicaVersions.of(InterBrokerVersion.of(protocol)));
   }
 
-  /** Their records would be appended to whatever this broker has that they have not. */
+  /** Without truncation, the leader's records would be appended after divergent local records. */
   @Test
-  void noLeaderIsFollowedThatDoesNotSayWhereLogsPart() {
+  void rejectsLeaderThatCannotReportDivergingEpoch() {
     KnownVersions old = new KnownVersions(Map.of(ApiKey.FETCH, 11));
     assertNull(ReplicaVersions.of(InterBrokerVersion.of("3.9")).knownBy(old));
     ReplicaVersions asked = ReplicaVersions.of(InterBrokerVersion.of("2.6"));

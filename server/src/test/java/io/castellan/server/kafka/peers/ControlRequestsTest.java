@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a controller says, word by word. */
+/** Tests the requests that the controller builds. */
 final class ControlRequestsTest {
   private static final BrokerImage BROKER = new BrokerImage(2, 102, List.of(), null);
 
@@ -22,12 +22,12 @@ final class ControlRequestsTest {
       new ControlRequests(1, 7, ControlVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
 
   @Test
-  void callsReplicasOfflineWhoseBrokersOrDisksAreDown() {
+  void reportsReplicasOnDeadBrokersOrFailedDisksAsOffline() {
     assertEquals(List.of(3), offline(List.of()));
     assertEquals(List.of(2, 3), offline(List.of(2)));
   }
 
-  /** Of a partition on the live broker 2 and on broker 3. */
+  /** Returns the offline replicas of a partition on live broker 2 and dead broker 3. */
   private List<Integer> offline(List<Integer> failed) {
     PartitionImage partition = new PartitionImage(0, 2, 5, List.of(2, 3), List.of(2), 12, failed);
     TopicImage topic = new TopicImage("t", Uuid.ZERO, List.of(partition));

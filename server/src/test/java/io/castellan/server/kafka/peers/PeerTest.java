@@ -27,7 +27,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What the controller hears of a broker that changes its address. */
+/** Tests the liveness reports for a broker that changes its address. */
 class PeerTest {
   private static final BrokerImage BROKER = new BrokerImage(2, 1, List.of(), null);
 
@@ -51,7 +51,7 @@ class PeerTest {
   }
 
   @Test
-  void isBackWhenItListensElsewhere() throws Exception {
+  void reportsRecoveryWhenEndpointChanges() throws Exception {
     Lane lane = new Lane("peer", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
     lane.start();
     try (Transport transport = Transport.open("peer-test", 1);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The pulse of a broker that is no more than a port. */
+/** Tests the liveness probe against a plain server socket. */
 class PulseTest {
   private final Transport transport = Transport.open("pulse-test", 1);
   private final Lane lane =
@@ -74,7 +74,7 @@ class PulseTest {
   }
 
   @Test
-  void endsWithTheProcessAndIsThereAgainWithIt() throws Exception {
+  void reportsBrokerDownAndRecovered() throws Exception {
     int port = broker.getLocalPort();
     broker.close();
     connection.close();
@@ -85,32 +85,33 @@ class PulseTest {
   }
 
   @Test
-  void outlivesAConnection() throws Exception {
+  void doesNotReportBrokerDownWhenOnlyAConnectionCloses() throws Exception {
     connection.close();
     connection = broker.accept();
     answer(connection);
     broker.close();
     connection.close();
-    assertEquals("gone", told.poll(60, TimeUnit.SECONDS), "not before");
+    assertEquals("gone", told.poll(60, TimeUnit.SECONDS), "reported down once the port is closed");
   }
 
   @Test
-  void isGivenTimeToListen() throws Exception {
+  void waitsForStartupGracePeriod() throws Exception {
     long begun = System.nanoTime();
     BrokerLink toNobody = linkTo(Ports.free());
     lane.execute(() -> new Pulse(toNobody, lane, 700, new Told()));
     assertEquals("gone", told.poll(60, TimeUnit.SECONDS));
-    assertTrue(System.nanoTime() - begun >= 700_000_000, "not before");
+    assertTrue(
+        System.nanoTime() - begun >= 700_000_000, "reported down before the grace period ended");
     toNobody.close();
   }
 
-  /** No API at all, in a first answer of version 0. */
+  /** Responds to an ApiVersions v0 request with an empty API list. */
   private static void answer(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     byte[] request = in.readNBytes(in.readInt());
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(10);
-    out.write(request, 4, 4); // the correlation id, after the API and its version
+    out.write(request, 4, 4); // The correlation ID follows the API key and version.
     out.writeShort(0);
     out.writeInt(0);
   }

@@ -25,7 +25,7 @@ class ClientIdFloodTest {
   }
 
   @Test
-  void clientIdsBeyondTheBudgetShareOneQuotaUntilOthersAreIdle() {
+  void clientIdsBeyondMemoryLimitShareOneQuotaUntilOthersAreIdle() {
     quotas.update(QuotaPaths.rules(Map.of("clients/<default>", Map.of(BYTES.key(), "1000"))));
     int throttleMs = 0;
     for (int i = 0; i < 1000; i++) {

@@ -25,7 +25,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void theMostExactLimitHolds() {
+  void mostSpecificQuotaApplies() {
     List<String> fromTheMostExact =
         List.of(
             "users/a%20b/clients/app",
@@ -46,7 +46,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void whoeverWaitsAsToldKeepsToTheLimit() {
+  void clientThatHonorsThrottleTimeStaysWithinQuota() {
     limit("users/alice", BYTES, "1000");
     long sent = 0;
     long nowMs = 0;
@@ -60,7 +60,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void aUsersClientsShareHisLimit() {
+  void clientsOfOneUserShareUserQuota() {
     limit("users/<default>", BYTES, "10");
     assertTrue(quotas.use(BYTES, "alice", "one", 1000) > 0);
     assertTrue(quotas.use(BYTES, "alice", "two", 1) > 0);
@@ -68,13 +68,13 @@ class ClientQuotasTest {
   }
 
   @Test
-  void threadsTimeIsWaitedForAWindowAtMost() {
+  void requestTimeThrottleIsCappedAtOneWindow() {
     limit("clients/<default>", QuotaKey.REQUEST_PERCENTAGE, "0.01");
     assertEquals(1000, quotas.use(QuotaKey.REQUEST_PERCENTAGE, "alice", "app", 100));
   }
 
   @Test
-  void partitionsMayBeCreatedInABurst() {
+  void controllerMutationQuotaAllowsBurst() {
     QuotaKey key = QuotaKey.CONTROLLER_MUTATION_RATE;
     limit("clients/app", key, "2.0");
     assertEquals(0, quotas.use(key, "alice", "app", 22));
@@ -84,7 +84,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void addressesAreHeldToTheirLimit() throws Exception {
+  void limitsConnectionRatePerAddress() throws Exception {
     limit("ips/<default>", QuotaKey.CONNECTION_CREATION_RATE, "1");
     InetAddress one = InetAddress.getByName("10.0.0.1");
     InetAddress other = InetAddress.getByName("10.0.0.2");
@@ -97,7 +97,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void aHostsLimitHoldsForItsAddressesThatHaveNoneOfTheirOwn() throws Exception {
+  void hostQuotaAppliesToAddressesWithoutTheirOwn() throws Exception {
     String key = QuotaKey.CONNECTION_CREATION_RATE.key();
     InetAddress one = InetAddress.getByName("10.0.0.1");
     InetAddress other = InetAddress.getByName("10.0.0.2");
@@ -115,7 +115,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void nobodyIsHeldOnceTheLimitIsGone() {
+  void stopsThrottlingWhenQuotaIsRemoved() {
     limit("users/alice", BYTES, "1");
     assertTrue(quotas.use(BYTES, "alice", "app", 1000) > 0);
     quotas.update(QuotaRules.NONE);

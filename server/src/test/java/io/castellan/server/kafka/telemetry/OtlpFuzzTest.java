@@ -22,8 +22,8 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.ScopeMetrics;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Sum;
 
 /**
- * The OTLP payload of PushTelemetry. The only permitted failure is a {@link DecodeException}, and
- * the data points must be those that Google's protobuf parser finds.
+ * Fuzzes the OTLP payload of PushTelemetry. The only permitted failure is a {@link
+ * DecodeException}, and the data points must match those that Google's protobuf parser finds.
  */
 class OtlpFuzzTest implements FuzzTarget {
   private record Point(String name, double value) {}

@@ -18,11 +18,11 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.ResourceMetrics
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.ScopeMetrics;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Sum;
 
-/** Builds the payloads that clients push. */
+/** Builds and pushes client telemetry payloads in tests. */
 public final class Pushes {
   private Pushes() {}
 
-  /** A gauge of one point. The labels are keys and values in turn. */
+  /** Returns a gauge with one point. The labels alternate between keys and values. */
   public static Metric gauge(String name, double value, String... labels) {
     return Metric.newBuilder()
         .setName(name)
@@ -30,7 +30,7 @@ public final class Pushes {
         .build();
   }
 
-  /** A cumulative counter of one point. */
+  /** Returns a cumulative counter with one point. */
   public static Metric counter(String name, double value, String... labels) {
     return Metric.newBuilder()
         .setName(name)
@@ -60,7 +60,7 @@ public final class Pushes {
         Map.of("client-metrics/one", Map.of("metrics", prefixes, "interval.ms", "100")));
   }
 
-  /** Has a client fetch its subscription and push; the push must be accepted. */
+  /** Fetches a client's subscription, pushes the metrics and asserts that they are accepted. */
   public static void push(Telemetry telemetry, Uuid client, List<Metric> metrics) {
     byte[] payload =
         MetricsData.newBuilder()

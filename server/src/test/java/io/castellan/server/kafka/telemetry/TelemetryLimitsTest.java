@@ -17,7 +17,7 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Metric;
 import org.junit.jupiter.api.Test;
 
 class TelemetryLimitsTest {
-  /** What a series named like "m00" without labels counts. */
+  /** The accounted size of a series with a three-character name and no labels. */
   private static final int PLAIN_BYTES = 206;
 
   private final ManualClock clock = new ManualClock();
@@ -36,13 +36,13 @@ class TelemetryLimitsTest {
   }
 
   @Test
-  void nothingIsStoredWithoutASubscription() {
+  void storesNothingWithoutSubscription() {
     push(telemetry, new Uuid(1, 1), series(3));
     assertEquals(List.of(), stored());
   }
 
   @Test
-  void onlySubscribedMetricsAreStoredAndOnlyWhileTheyAre() {
+  void storesOnlyCurrentlySubscribedMetrics() {
     subscribe(telemetry, "a.,b.");
     push(telemetry, new Uuid(1, 1), List.of(gauge("a.x", 1), counter("b.x", 1), gauge("c.x", 1)));
     assertEquals(List.of("a.x", "b.x"), stored());
@@ -52,7 +52,7 @@ class TelemetryLimitsTest {
   }
 
   @Test
-  void eachClientAndAllTogetherHaveABudgetThatSilentClientsGiveBack() {
+  void enforcesPerClientAndTotalMemoryLimitsAndReleasesExpiredClients() {
     subscribe(telemetry, "*");
     push(telemetry, new Uuid(1, 1), series(12));
     assertEquals(10, stored().size());
@@ -66,14 +66,14 @@ class TelemetryLimitsTest {
   }
 
   @Test
-  void labelsCountAgainstTheBudget() {
+  void labelsCountAgainstMemoryLimit() {
     subscribe(telemetry, "*");
     push(telemetry, new Uuid(1, 1), series(10, "a", "", "b", "", "c", "", "d", ""));
     assertEquals(List.of("m00", "m01"), stored());
   }
 
   @Test
-  void aSeriesWithTooManyLabelsIsDropped() {
+  void dropsSeriesWithTooManyLabels() {
     Telemetry roomy = new Telemetry(1 << 20, clock);
     subscribe(roomy, "*");
     push(

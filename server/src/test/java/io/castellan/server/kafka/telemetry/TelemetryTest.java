@@ -79,7 +79,7 @@ class TelemetryTest {
   }
 
   @Test
-  void clientsAreAskedForWhatTheyMatch() {
+  void assignsSubscriptionsToMatchingClients() {
     subscribe("client_software_name=apache.*,client_software_version=4\\..*", "60000");
     Telemetry.Task task = telemetry.ask(CLIENT, JAVA);
     assertEquals(Set.of("org.apache.kafka.", "b"), task.metrics());
@@ -87,9 +87,9 @@ class TelemetryTest {
     assertEquals(Set.of(), telemetry.ask(new Uuid(3, 4), Map.of()).metrics());
   }
 
-  /** Backtracking would try two ways for each letter. */
+  /** A backtracking regex engine would take exponential time on this input. */
   @Test
-  void aCarelessPatternHoldsNobodyUp() {
+  void pathologicalMatchPatternDoesNotBlock() {
     subscribe("client_id=(a+)+b", "60000");
     assertEquals(Set.of(), telemetry.ask(CLIENT, Map.of("client_id", "a".repeat(60))).metrics());
     assertEquals(
@@ -98,7 +98,7 @@ class TelemetryTest {
   }
 
   @Test
-  void gaugesAreReplacedAndIncreasesAddedUp() {
+  void replacesGaugesAndAccumulatesDeltaSums() {
     subscribe("", "60000");
     int id = telemetry.ask(CLIENT, JAVA).subscriptionId();
     assertEquals(ErrorCode.NONE, telemetry.push(CLIENT, id, PLAIN, push(0.5, 3), false, JAVA));
@@ -110,7 +110,7 @@ class TelemetryTest {
   }
 
   @Test
-  void whoComesTooEarlyOrForTheWrongThingIsTold() {
+  void rejectsEarlyMismatchedAndPostTerminationRequests() {
     subscribe("", "60000");
     int id = telemetry.ask(CLIENT, JAVA).subscriptionId();
     assertEquals(
@@ -128,7 +128,7 @@ class TelemetryTest {
   }
 
   @Test
-  void damagedPushesAreRefusedAndNothingElse() {
+  void corruptPushesYieldErrorCodesWithoutExceptions() {
     subscribe("", "100");
     Random random = new Random(7);
     for (int i = 0; i < 2000; i++) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Asks a broker that had share groups before it could tell how far they are behind. */
+/** Tests the lag tool against a broker that has share groups but cannot report their lag. */
 class LagOfOldBrokersTest {
   private static final short SHARE_OFFSETS = ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS.id();
 
@@ -51,16 +51,16 @@ class LagOfOldBrokersTest {
   }
 
   @Test
-  void countsForItWhereItSaysWhereGroupsAre() throws Exception {
+  void computesShareGroupLagFromStartOffsetOnOldBroker() throws Exception {
     served = List.of(new ApiVersions.Response.ApiVersion(SHARE_OFFSETS, (short) 0, (short) 0));
     assertEquals("0 GROUP TOPIC LAG/a-share t 6/consumer t 3", told());
   }
 
   @Test
-  void passesOverShareGroupsOnlyWhereItSaysNothing() throws Exception {
+  void skipsOnlyShareGroupsWhenApiIsUnsupported() throws Exception {
     assertEquals(
-        "1 GROUP TOPIC LAG/consumer t 3"
-            + "/castellan: not told: group a-share: UNSUPPORTED_VERSION",
+        "1 GROUP TOPIC LAG/consumer t 3/castellan: lag unavailable for group a-share:"
+            + " UNSUPPORTED_VERSION",
         told());
   }
 
@@ -78,17 +78,20 @@ class LagOfOldBrokersTest {
       try (Socket socket = server.accept()) {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-        while (answer(in, out)) {
-          // the next one
+        while (handleRequest(in, out)) {
+          // Serve the next request.
         }
       } catch (IOException gone) {
-        // another connection, perhaps
+        // Accept the next connection.
       }
     }
   }
 
-  /** Returns whether the connection goes on: what it does not know ends it, as with stock. */
-  private boolean answer(DataInputStream in, DataOutputStream out) throws IOException {
+  /**
+   * Handles one request and returns whether to keep the connection. Like Apache Kafka, it
+   * disconnects on an unsupported version.
+   */
+  private boolean handleRequest(DataInputStream in, DataOutputStream out) throws IOException {
     ByteBuffer request = ByteBuffer.wrap(in.readNBytes(in.readInt()));
     ApiKey api = requireNonNull(ApiKey.forId(request.getShort()));
     short version = request.getShort();
@@ -97,19 +100,19 @@ class LagOfOldBrokersTest {
     }
     ByteBuf answer = Unpooled.buffer();
     new ResponseHeader(request.getInt()).write(answer, api.responseHeaderVersion(version));
-    write(answer(api), version, answer);
+    write(responseFor(api), version, answer);
     out.writeInt(answer.readableBytes());
     answer.readBytes(out, answer.readableBytes());
     out.flush();
     return true;
   }
 
-  @SuppressWarnings("unchecked") // the class of an object is a class of its type
+  @SuppressWarnings("unchecked") // An object's class matches its static type.
   private static <R extends Record> void write(R response, int version, ByteBuf out) {
     Codecs.interpreted().of((Class<R>) response.getClass(), version).write(response, out);
   }
 
-  private Record answer(ApiKey api) {
+  private Record responseFor(ApiKey api) {
     return switch (api) {
       case API_VERSIONS ->
           new ApiVersions.Response((short) 0, served, 0, List.of(), -1, List.of(), false);

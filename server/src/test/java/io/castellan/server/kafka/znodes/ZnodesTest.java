@@ -21,12 +21,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The lines here were written by stock 3.9.2 brokers, or by the older releases named. */
+/**
+ * Tests the znode formats against data written by Apache Kafka 3.9.2 and by the older releases
+ * named.
+ */
 final class ZnodesTest {
   private static final ZnodeFormat V39 = ZnodeFormat.LATEST;
 
   @Test
-  void writesARegistrationAsStockDoes() {
+  void encodesBrokerRegistrationLikeApacheKafka() {
     String stock =
         "{\"features\":{},\"listener_security_protocol_map\":{\"PLAINTEXT\":\"PLAINTEXT\"},"
             + "\"endpoints\":[\"PLAINTEXT://127.0.0.1:9092\"],\"rack\":\"r1\",\"jmx_port\":-1,"
@@ -43,7 +46,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void registersWithoutAHostWhenNoListenerIsPlaintext() {
+  void omitsLegacyHostWhenNoListenerIsPlaintext() {
     BrokerZnode broker =
         new BrokerZnode(
             List.of(new BrokerEndpoint("INTERNAL", "SASL_SSL", "::1", 9093)),
@@ -63,7 +66,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void readsRegistrationsOfEveryVersion() {
+  void decodesBrokerRegistrationsOfEveryVersion() {
     BrokerZnode v1 =
         BrokerZnode.read(
             1,
@@ -90,7 +93,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void writesATopicAsStockDoes() {
+  void encodesTopicLikeApacheKafka() {
     String stock =
         "{\"partitions\":{\"0\":[1,2],\"1\":[2,1]},\"topic_id\":\"XUo1m4xNSOWSw1kmZuIfKw\","
             + "\"adding_replicas\":{},\"removing_replicas\":{},\"version\":3}";
@@ -104,7 +107,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void readsTopicsOfOldToolsAndReassignments() {
+  void decodesVersion1TopicsAndOngoingReassignments() {
     TopicZnode v1 =
         TopicZnode.read("t", bytes("{\"version\":1,\"partitions\":{\"1\":[0],\"0\":[0]}}"));
     assertNull(v1.topicId());
@@ -121,7 +124,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void writesAPartitionsStateAsStockDoes() {
+  void encodesPartitionStateLikeApacheKafka() {
     String stock =
         "{\"controller_epoch\":1,\"leader\":2,\"version\":1,\"leader_epoch\":0,\"isr\":[2,1]}";
     PartitionStateZnode state = PartitionStateZnode.read("t", 0, bytes(stock));
@@ -139,7 +142,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void writesTheControllerAndItsEpochAsStockDoes() {
+  void encodesControllerAndEpochLikeApacheKafka() {
     assertEquals(
         "{\"version\":2,\"brokerid\":1,\"timestamp\":\"1795206168520\","
             + "\"kraftControllerEpoch\":-1}",
@@ -154,7 +157,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void writesClusterIdAndFeaturesAsStockDoes() {
+  void encodesClusterIdAndFeaturesLikeApacheKafka() {
     assertEquals(
         "{\"version\":\"1\",\"id\":\"kyB5lxIgSUCAbgUONs96Cg\"}",
         text(ClusterIdZnode.write("kyB5lxIgSUCAbgUONs96Cg")));
@@ -172,7 +175,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void handsOutProducerIdsBlockAfterBlock() {
+  void allocatesConsecutiveProducerIdBlocks() {
     ProducerIdBlockZnode first = ProducerIdBlockZnode.next(ProducerIdBlockZnode.read(null), 1);
     assertEquals(
         "{\"version\":1,\"broker\":1,\"block_start\":\"0\",\"block_end\":\"999\"}",
@@ -186,7 +189,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void readsWhatToolsAskFor() {
+  void roundTripsElectionReassignmentAndLogDirEventZnodes() {
     String election = "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}";
     List<TopicPartition> partitions = PartitionListZnode.read("/x", bytes(election));
     assertEquals(List.of(new TopicPartition("t", 0)), partitions);
@@ -200,7 +203,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void readsAndWritesSettings() {
+  void roundTripsEntityConfig() {
     Map<String, String> config = new LinkedHashMap<>();
     config.put("cleanup.policy", "compact");
     config.put("segment.bytes", "104857600");
@@ -214,7 +217,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void readsChangeNotificationsOfEveryVersion() {
+  void decodesConfigChangeNotificationsOfEveryVersion() {
     assertEquals(
         "{\"version\":2,\"entity_path\":\"topics/t\"}", text(ConfigChangeZnode.write("topics/t")));
     Map<String, String> expected = new TreeMap<>();
@@ -232,7 +235,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void keepsDelegationTokensAsStockDoes() {
+  void encodesDelegationTokenLikeApacheKafka() {
     String stock =
         "{\"version\":3,\"owner\":\"User%3Aadmin\",\"tokenRequester\":\"User%3Aadmin\","
             + "\"renewers\":[\"User%3Abob\"],\"issueTimestamp\":1795206384768,"
@@ -249,7 +252,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void namesTheZnodeThatCannotBeRead() {
+  void parseErrorNamesTheZnode() {
     for (String bad :
         List.of(
             "",
@@ -260,13 +263,14 @@ final class ZnodesTest {
             "{\"partitions\":{\"0\":[]}}")) {
       ZnodeFormatException e =
           assertThrows(ZnodeFormatException.class, () -> TopicZnode.read("t", bytes(bad)), bad);
-      assertTrue(requireNonNull(e.getMessage()).startsWith("znode: /brokers/topics/t ("), bad);
+      assertTrue(
+          requireNonNull(e.getMessage()).startsWith("Invalid znode /brokers/topics/t ("), bad);
     }
   }
 
-  /** Whatever else it was would end the lane that reads it, and with that the broker. */
+  /** Any other exception would stop the lane that reads the znode, and with it the broker. */
   @Test
-  void nothingButThatComesOfAnyContents() {
+  void corruptDataOnlyThrowsZnodeFormatException() {
     Map<String, Consumer<byte[]>> readers = new TreeMap<>();
     readers.put(
         "{\"version\":3,\"partitions\":{\"0\":[3,1]},\"topic_id\":\"XUo1m4xNSOWSw1kmZuIfKw\"}",
@@ -303,7 +307,8 @@ final class ZnodesTest {
             try {
               reader.accept(bad);
             } catch (ZnodeFormatException expected) {
-              assertTrue(requireNonNull(expected.getMessage()).startsWith("znode: /"), text(bad));
+              assertTrue(
+                  requireNonNull(expected.getMessage()).startsWith("Invalid znode /"), text(bad));
             } catch (RuntimeException other) {
               throw new AssertionError(text(bad), other);
             }
@@ -328,7 +333,7 @@ final class ZnodesTest {
   }
 
   @Test
-  void knowsWhatEachProtocolVersionWrites() {
+  void derivesFormatFromProtocolVersion() {
     assertEquals(new ZnodeFormat(4, false, 0, false), ZnodeFormat.of("2.6-IV0"));
     assertEquals(new ZnodeFormat(4, false, 0, false), ZnodeFormat.of("0.10.2"));
     assertEquals(new ZnodeFormat(5, false, 1, false), ZnodeFormat.of("2.7"));
