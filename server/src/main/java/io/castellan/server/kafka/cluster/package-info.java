@@ -10,9 +10,8 @@
  * requests to brokers, and metadata changes. The controller package executes that output.
  *
  * <p>A decision takes effect only once its znode is written, so the controller keeps it pending and
- * notifies no broker while the write is in flight. As in Apache Kafka's metadata cache, a partition
- * that has never had a leader is not in the image, so a topic becomes visible with its first
- * leader.
+ * notifies no broker while the write is in flight. A topic enters the image, with all of its
+ * partitions, when one of them gets its first leader.
  */
 @NullMarked
 package io.castellan.server.kafka.cluster;
