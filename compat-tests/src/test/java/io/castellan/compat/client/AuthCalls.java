@@ -19,10 +19,11 @@ import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * {@code CONNECT ROOT JAAS [SECTION]}: proves who it is in every way that an auth packet can, or by
- * SASL as a section of the JAAS file says, beside which a {@code krb5.conf} may stand and a {@code
- * principal}, the server's, and prints what comes of it, a line {@code "> step"} before each
- * answer. By SASL it runs once, for a client of 3.4 logs in but once.
+ * Authenticates to ZooKeeper with every addauth scheme, or with SASL using a JAAS section, and
+ * prints {@code "> step"} followed by each result. Arguments: {@code CONNECT ROOT JAAS [SECTION]}.
+ * For Kerberos, the JAAS file's directory holds {@code krb5.conf} and a {@code principal} file with
+ * the server's principal. Each run makes only one SASL login, because a 3.4 client logs in only
+ * once.
  */
 public final class AuthCalls {
   private static final long WAIT_SECONDS = 10;
@@ -36,17 +37,16 @@ public final class AuthCalls {
     this.root = root;
   }
 
-  /** Ends with every step printed. */
   public static void main(String[] args) throws Exception {
     System.setProperty("java.security.auth.login.config", args[2]);
     Path realm = Path.of(args[2]).resolveSibling("krb5.conf");
     if (Files.exists(realm)) {
       System.setProperty("java.security.krb5.conf", realm.toString());
-      // The address that is connected to has no name in that realm.
+      // The server's IP address has no host name in the realm.
       System.setProperty(
           "zookeeper.server.principal", Files.readString(realm.resolveSibling("principal")));
     }
-    // ZooKeeper 3.9's clients leave DIGEST-MD5 out otherwise.
+    // Otherwise 3.9 clients disable DIGEST-MD5.
     System.setProperty("zookeeper.fips-mode", "false");
     AuthCalls calls = new AuthCalls(args[0], args[1]);
     if (args.length == 3) {
@@ -58,7 +58,7 @@ public final class AuthCalls {
     calls.sasl(args[3]);
   }
 
-  /** Who asks for nothing but what anybody may. */
+  /** Creates and reads nodes with valid and invalid ACLs, without authenticating. */
   private void lists() throws Exception {
     try (Session session = new Session(NO_SASL)) {
       if (!session.print("create root", () -> session.create(root, Ids.OPEN_ACL_UNSAFE))) {
@@ -153,12 +153,12 @@ public final class AuthCalls {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Something that a session does, and what it shows. */
+  /** An operation that returns the text to print. */
   private interface Call {
     String run() throws KeeperException, InterruptedException;
   }
 
-  /** One client. */
+  /** A connected ZooKeeper client. */
   private final class Session implements AutoCloseable {
     final ZooKeeper zooKeeper;
     final List<KeeperState> states = new ArrayList<>();
@@ -173,14 +173,14 @@ public final class AuthCalls {
       while (states.size() < (sasl ? 2 : 1)) {
         KeeperState state = changes.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         if (state == null) {
-          throw new IllegalStateException("no answer from " + connect + " after " + states);
+          throw new IllegalStateException("No session event from " + connect + " after " + states);
         }
         states.add(state);
       }
     }
 
     String create(String path, List<ACL> acl) throws KeeperException, InterruptedException {
-      // A list of one's own: those of List.of refuse to be asked whether they hold a null.
+      // The client calls contains(null) on the list, which List.of rejects.
       zooKeeper.create(path, bytes("data"), new ArrayList<>(acl), CreateMode.PERSISTENT);
       return "created";
     }

@@ -8,8 +8,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
- * {@code BOOTSTRAP COUNT}: waits until so many partitions have a leader, and prints the seconds
- * that it took from the first answer on.
+ * Waits until {@code COUNT} partitions have a leader, and prints the seconds elapsed since the
+ * cluster's first response. Arguments: {@code BOOTSTRAP COUNT}.
  */
 public final class AwaitLeaders {
   private static final int LIMIT_MS = 300_000;
@@ -17,7 +17,6 @@ public final class AwaitLeaders {
 
   private AwaitLeaders() {}
 
-  /** Prints a number. */
   public static void main(String[] args) throws Exception {
     int wanted = Integer.parseInt(args[1]);
     try (Admin admin =
@@ -33,7 +32,7 @@ public final class AwaitLeaders {
       long begun = System.nanoTime();
       while (led(admin) < wanted) {
         if (System.nanoTime() - begun > LIMIT_MS * 1_000_000L) {
-          throw new IllegalStateException("fewer than " + wanted + " partitions are led");
+          throw new IllegalStateException("Fewer than " + wanted + " partitions have a leader");
         }
         LockSupport.parkNanos(PAUSE_NANOS);
       }
@@ -50,7 +49,7 @@ public final class AwaitLeaders {
           .filter(leader -> leader != null && !leader.isEmpty())
           .count();
     } catch (ExecutionException notKnownYet) {
-      return 0; // a broker that has just started may list what it cannot describe
+      return 0; // a broker that just started may list topics that it cannot describe yet
     }
   }
 }

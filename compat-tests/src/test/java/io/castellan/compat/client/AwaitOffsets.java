@@ -10,8 +10,8 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUPS}: asks for an offset of each of the groups {@code filled-0} and so
- * on, until their coordinators have loaded what they keep. Prints the seconds that it took.
+ * Fetches one committed offset for each group from {@code filled-0} onwards, which waits for their
+ * coordinators to load, and prints the elapsed seconds. Arguments: {@code BOOTSTRAP TOPIC GROUPS}.
  */
 public final class AwaitOffsets {
   private AwaitOffsets() {}

@@ -11,14 +11,13 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUPS COUNT}: that many groups of one consumer each commit an offset in
- * the topic's first partition again and again, each when the commit before is acknowledged, until
- * there were {@code COUNT}. Prints commits a second.
+ * Runs {@code GROUPS} single-consumer groups that synchronously commit offsets for partition 0,
+ * {@code COUNT} in total, and prints the commits per second. Arguments: {@code BOOTSTRAP TOPIC
+ * GROUPS COUNT}.
  */
 public final class CommitOffsets {
   private CommitOffsets() {}
 
-  /** Ends when the last commit is acknowledged. */
   public static void main(String[] args) throws Exception {
     int groups = Integer.parseInt(args[2]);
     int each = Integer.parseInt(args[3]) / groups;
@@ -36,7 +35,7 @@ public final class CommitOffsets {
     System.out.println(Math.round(each * groups * 1e9 / longestNanos));
   }
 
-  /** Returns how long it took, in nanoseconds, without the first, which finds the coordinator. */
+  /** Returns the elapsed nanoseconds, excluding the first commit, which finds the coordinator. */
   private static long commit(String bootstrap, String topic, String group, int count) {
     TopicPartition partition = new TopicPartition(topic, 0);
     try (KafkaConsumer<byte[], byte[]> consumer =

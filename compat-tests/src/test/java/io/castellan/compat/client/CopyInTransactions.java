@@ -21,17 +21,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP FROM TO NAME COUNT JOURNAL [KEY=VALUE…]}: consumes a topic of that many records,
- * and produces each to the same partition of another, together with how far it got, in
- * transactions: every fourth is aborted on purpose, and whatever goes wrong makes it begin again
- * from what was committed. {@code NAME} is its group and its transactional id; the settings are the
- * consumer's. What happens is told in the journal, a line a fact:
+ * Copies {@code COUNT} records to the same partitions of another topic in a transactional
+ * consume-produce loop. Arguments: {@code BOOTSTRAP FROM TO NAME COUNT JOURNAL [KEY=VALUE…]}. Every
+ * fourth transaction is aborted on purpose, and any error restarts the loop from the committed
+ * offsets. {@code NAME} is both the group ID and the transactional ID, and the trailing pairs
+ * configure the consumer. The journal gets one line per event:
  *
  * <pre>
- * sending         a transaction has begun
- * ending          everything is sent, and it is about to be committed or aborted
- * copied COUNT    it is committed, and so many records are copied in all
- * again WHY
+ * sending         a transaction has started
+ * ending          all records are sent, and the commit or abort is next
+ * copied COUNT    the transaction committed, and COUNT records are copied in total
+ * again REASON    the loop restarts after an error
  * </pre>
  *
  * <p>It runs with every client library from 0.11 on.
@@ -50,7 +50,6 @@ public final class CopyInTransactions {
     this.journal = journal;
   }
 
-  /** Ends when all records have been copied. */
   public static void main(String[] args) throws Exception {
     try (PrintWriter journal = new PrintWriter(Files.newBufferedWriter(Path.of(args[5])), true)) {
       CopyInTransactions copy = new CopyInTransactions(args, journal);
@@ -65,13 +64,14 @@ public final class CopyInTransactions {
     }
   }
 
-  /** Copies until the end, or until something goes wrong that makes clients anew necessary. */
+  /** Copies until all records are done, or throws an error that requires new clients. */
   private boolean run() {
     Map<String, String> producing =
         Map.of(
             "transactional.id", args[3],
             "transaction.timeout.ms", "20000",
-            // One that is fenced while it sends offsets is not told so, and waits in vain.
+            // A producer that is fenced while sending offsets gets no error and blocks until this
+            // timeout.
             "max.block.ms", "15000",
             "linger.ms", "5");
     try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(args[0], producing);
@@ -82,7 +82,8 @@ public final class CopyInTransactions {
       while (sum(done) < Long.parseLong(args[4])) {
         ConsumerRecords<byte[], byte[]> records = Polling.poll(consumer, POLL_MS);
         if (records.isEmpty()) {
-          done.putAll(committed(consumer)); // by another of the same name, perhaps
+          // another instance with the same name may have advanced them
+          done.putAll(committed(consumer));
           continue;
         }
         Map<TopicPartition, Long> next = next(records);
@@ -169,7 +170,7 @@ public final class CopyInTransactions {
     }
   }
 
-  /** What only older libraries have. */
+  /** Invokes a method that exists only in older client libraries. */
   private static @Nullable Object call(
       Object client, String method, List<Class<?>> types, Object... arguments) {
     try {

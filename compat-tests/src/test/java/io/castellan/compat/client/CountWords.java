@@ -12,22 +12,22 @@ import org.apache.kafka.streams.kstream.KStream;
 import org.apache.kafka.streams.kstream.Produced;
 
 /**
- * {@code INPUT OUTPUT SETTINGS}: counts the words of one topic into another, each time that it
- * meets one, until the process is ended.
+ * A Kafka Streams word count that emits an update for every word, until the process is stopped.
+ * Arguments: {@code INPUT OUTPUT SETTINGS}.
  *
  * <p>It runs with every release of Kafka Streams from 2.7 on.
  */
 public final class CountWords {
   private CountWords() {}
 
-  /** Ends by itself, with exit code 1, when the application has given up. */
+  /** Exits with code 1 if the application reaches the ERROR state. */
   public static void main(String[] args) throws Exception {
     Properties settings = new Properties();
     settings.put("default.key.serde", Serdes.String().getClass().getName());
     settings.put("default.value.serde", Serdes.String().getClass().getName());
     settings.put("auto.offset.reset", "earliest");
     settings.put("cache.max.bytes.buffering", "0");
-    settings.put("statestore.cache.max.bytes", "0"); // its name since 3.4
+    settings.put("statestore.cache.max.bytes", "0"); // the key's name since 3.4
     try (InputStream in = Files.newInputStream(Path.of(args[2]))) {
       settings.load(in);
     }

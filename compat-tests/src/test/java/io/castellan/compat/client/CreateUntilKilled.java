@@ -11,17 +11,16 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT ROOT PID COUNT}: creates znodes below {@code ROOT}, a hundred in flight, kills the
- * process {@code PID} after {@code COUNT} acknowledgements while more are under way (a server may
- * also end by itself before), and prints the path of every one that was acknowledged, before the
- * kill or after.
+ * Creates znodes under {@code ROOT} with 100 requests in flight, and kills process {@code PID}
+ * after {@code COUNT} acknowledgements unless the server exits first. Prints the path of every
+ * acknowledged create. Arguments: {@code CONNECT ROOT PID COUNT}.
  */
 public final class CreateUntilKilled {
   private static final int IN_FLIGHT = 100;
 
   private CreateUntilKilled() {}
 
-  /** Ends once the connection is lost and every outstanding create has failed. */
+  /** Exits once a create fails because the connection is lost. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     String root = args[1];
@@ -59,8 +58,7 @@ public final class CreateUntilKilled {
     acknowledged.forEach(path -> lines.append(path).append('\n'));
     System.out.print(lines);
     System.out.flush();
-    // The session cannot be closed: its server is gone. An exit ends it, as it would end any
-    // client.
+    // The session cannot be closed because the server is gone, so just exit.
     System.exit(0);
   }
 }

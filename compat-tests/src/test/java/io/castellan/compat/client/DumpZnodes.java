@@ -8,8 +8,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * {@code CONNECT}: a line for each znode but ZooKeeper's own, in order of their paths: the path,
- * whether it goes with a session, who may do what, and its data, separated by tabs.
+ * Prints one tab-separated line per znode outside {@code /zookeeper}, in path order: the path,
+ * whether it is ephemeral, its ACL and its data. Argument: {@code CONNECT}.
  */
 public final class DumpZnodes {
   private final ZooKeeper session;
@@ -18,7 +18,6 @@ public final class DumpZnodes {
     this.session = session;
   }
 
-  /** Prints them. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     try {

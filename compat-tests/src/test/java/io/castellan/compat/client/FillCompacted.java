@@ -11,9 +11,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * {@code BOOTSTRAP TOPIC SEED}: makes a compacted topic of small segments and fills it with batches
- * of every codec, tombstones, and transactions that end in either way, interleaved. {@code
- * BOOTSTRAP TOPIC roll}: writes one record that needs a segment of its own.
+ * With {@code BOOTSTRAP TOPIC SEED}, creates a compacted topic with small segments and fills it
+ * with a mix of all codecs, tombstones, and committed and aborted transactions. With {@code
+ * BOOTSTRAP TOPIC roll}, writes one record large enough to roll the segment.
  */
 public final class FillCompacted {
   private static final int SEGMENT_BYTES = 6_000;
@@ -23,7 +23,6 @@ public final class FillCompacted {
 
   private FillCompacted() {}
 
-  /** Ends when everything is acknowledged. */
   public static void main(String[] args) throws Exception {
     if (args[2].equals("roll")) {
       roll(args[0], args[1]);
@@ -106,7 +105,7 @@ public final class FillCompacted {
     return true;
   }
 
-  /** One batch. */
+  /** Sends one batch of random records. */
   private static void send(
       KafkaProducer<byte[], byte[]> producer, String topic, Random random, int round)
       throws Exception {

@@ -11,8 +11,8 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT ROOT COUNT}: makes {@code COUNT} znodes of 100 bytes below {@code ROOT}, a
- * thousand in each directory, by transactions of five hundred.
+ * Creates {@code COUNT} znodes of 100 bytes under {@code ROOT}, 1000 per parent, in multis of 500.
+ * Arguments: {@code CONNECT ROOT COUNT}.
  */
 public final class FillLargeTree {
   private static final int PER_DIRECTORY = 1000;
@@ -21,7 +21,6 @@ public final class FillLargeTree {
 
   private FillLargeTree() {}
 
-  /** Ends when the server has acknowledged everything. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     String root = args[1];

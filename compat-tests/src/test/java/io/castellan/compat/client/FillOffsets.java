@@ -10,15 +10,14 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC PARTITIONS GROUPS TIMES}: commits an offset in each partition of a topic
- * for each of the groups {@code filled-0} and so on, once or several times.
+ * Commits an offset in every partition of a topic for each group from {@code filled-0} onwards,
+ * {@code TIMES} times. Arguments: {@code BOOTSTRAP TOPIC PARTITIONS GROUPS TIMES}.
  */
 public final class FillOffsets {
   private static final int UNDER_WAY = 8;
 
   private FillOffsets() {}
 
-  /** Ends when all are acknowledged. */
   public static void main(String[] args) throws Exception {
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
     for (int partition = 0; partition < Integer.parseInt(args[2]); partition++) {

@@ -13,16 +13,15 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
 /**
- * {@code BOOTSTRAP COUNT TOPIC…}: writes {@code COUNT} records of every shape to each of some
- * existing topics, every topic with another codec, and commits an offset on each partition for the
- * group {@code readers}.
+ * Writes {@code COUNT} records with varied keys, values and headers to each existing topic,
+ * rotating through the codecs, and commits an offset on each partition for the group {@code
+ * readers}. Arguments: {@code BOOTSTRAP COUNT TOPIC…}.
  */
 public final class FillTopics {
   private static final List<String> CODECS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private FillTopics() {}
 
-  /** Ends when everything is acknowledged. */
   public static void main(String[] args) throws Exception {
     int count = Integer.parseInt(args[1]);
     for (int i = 2; i < args.length; i++) {

@@ -15,15 +15,14 @@ import org.apache.zookeeper.data.Id;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code CONNECT ROOT COUNT}: makes some {@code COUNT} znodes below {@code ROOT}, of every kind
- * that a tree on disk can hold, and leaves traces of every kind of change on some of them.
+ * Creates about {@code COUNT} varied znodes under {@code ROOT}, and applies each kind of write to
+ * some of them so that it appears in the log. Arguments: {@code CONNECT ROOT COUNT}.
  */
 public final class FillZnodes {
   private static final int FANOUT = 100;
 
   private FillZnodes() {}
 
-  /** Ends when the server has acknowledged everything. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     String root = args[1];
@@ -50,7 +49,7 @@ public final class FillZnodes {
     session.setData(changed, data(70_000), 0);
     session.setACL(
         changed,
-        // The client looks for a null among them, which List.of() forbids.
+        // The client calls contains(null) on the list, which List.of rejects.
         Arrays.asList(
             new ACL(Perms.ALL, Ids.ANYONE_ID_UNSAFE),
             new ACL(Perms.READ, new Id("ip", "10.1.2.3")),
@@ -67,9 +66,9 @@ public final class FillZnodes {
     try {
       session.multi(
           List.of(Op.setData(changed, data(5), -1), Op.check(changed, 99), Op.delete(changed, -1)));
-      throw new IllegalStateException("a multi with a failing check (expected: refused)");
+      throw new IllegalStateException("A multi with a failing check unexpectedly succeeded");
     } catch (KeeperException.BadVersionException expected) {
-      // Refused as a whole; its trace in the log is an error transaction.
+      // The whole multi fails and is logged as an error transaction.
     }
   }
 

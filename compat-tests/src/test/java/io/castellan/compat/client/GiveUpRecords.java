@@ -28,11 +28,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * {@code BOOTSTRAP}: members of share groups reject records, or give them back too often, and it
- * prints what comes into the topics for dead letters (KIP-1191), which is the same with every
- * broker that knows them.
+ * Has share consumers reject records or exceed the delivery limit, and prints what arrives in the
+ * dead-letter topics (KIP-1191). The output is the same for every broker that supports them.
+ * Argument: {@code BOOTSTRAP}.
  *
- * <p>It needs the client library of 4.4.
+ * <p>It needs the 4.4 client library.
  */
 public final class GiveUpRecords {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -45,7 +45,6 @@ public final class GiveUpRecords {
     this.bootstrap = bootstrap;
   }
 
-  /** Ends when all dead letters are there. */
   public static void main(String[] args) throws Exception {
     new GiveUpRecords(args[0]).run(args.length > 1);
   }
@@ -137,7 +136,7 @@ public final class GiveUpRecords {
     }
   }
 
-  /** Until the group is done with all, and a little longer. */
+  /** Consumes until the group has received all expected deliveries or the timeout expires. */
   private void consume(String group) {
     try (KafkaShareConsumer<String, String> member =
         new KafkaShareConsumer<>(
@@ -196,7 +195,10 @@ public final class GiveUpRecords {
     new TreeSet<>(found).forEach(line -> System.out.println(topic + ": " + line));
   }
 
-  /** The broker makes it when the first record is given up, and nobody is told when it is there. */
+  /**
+   * Polls for the dead-letter topic, which the broker creates asynchronously for the first failed
+   * record.
+   */
   private static void awaitTopic(Admin admin, String topic) throws Exception {
     long deadline = System.nanoTime() + LIMIT_NANOS;
     while (!admin.listTopics().names().get().contains(topic) && System.nanoTime() < deadline) {

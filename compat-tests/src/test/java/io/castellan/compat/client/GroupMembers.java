@@ -20,15 +20,16 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUP NAME COUNT DIRECTORY [KEY=VALUE…]}: that many members of a group,
- * each of which reads what it is given and commits it, until a file {@code NAME.stop} stands in the
- * directory. What happens is told, a line a fact, in {@code NAME.journal} beside it:
+ * Runs {@code COUNT} consumers of one group, which read and commit their assigned partitions until
+ * the file {@code NAME.stop} appears in the directory. Arguments: {@code BOOTSTRAP TOPIC GROUP NAME
+ * COUNT DIRECTORY [KEY=VALUE…]}. The file {@code NAME.journal} in that directory gets one line per
+ * event:
  *
  * <pre>
- * holds MEMBER P,P,P     the partitions it has from now on
- * starts P OFFSET        where reading a partition begins that it was given
- * read P OFFSET          a record
- * committed P OFFSET     the coordinator has acknowledged this offset
+ * holds MEMBER P,P,P     the member's new assignment
+ * starts P OFFSET        the initial position in a newly assigned partition
+ * read P OFFSET          a record was consumed
+ * committed P OFFSET     the coordinator acknowledged this offset
  * </pre>
  *
  * <p>It runs with every client library from 0.9 on.
@@ -47,7 +48,7 @@ public final class GroupMembers {
     this.journal = journal;
   }
 
-  /** Ends when it is told to, and all of its members have taken their leave. */
+  /** Exits after the stop file appears and all consumers have left the group. */
   public static void main(String[] args) throws Exception {
     Path directory = Path.of(args[5]);
     int count = Integer.parseInt(args[4]);
@@ -80,7 +81,8 @@ public final class GroupMembers {
         .map(setting -> setting.split("=", 2))
         .forEach(setting -> settings.put(setting[0], setting[1]));
     if ("consumer".equals(settings.get("group.protocol"))) {
-      settings.remove("heartbeat.interval.ms"); // the coordinator says
+      // the broker sets it under the consumer protocol
+      settings.remove("heartbeat.interval.ms");
     }
     return settings;
   }
@@ -138,7 +140,7 @@ public final class GroupMembers {
     try {
       member.commitSync();
     } catch (KafkaException rebalanced) {
-      return; // Whoever gets the partitions now begins where the last commit was.
+      return; // The next owner of the partitions resumes from the last committed offset.
     }
     for (TopicPartition each : read) {
       journal.println("committed " + each.partition() + " " + member.position(each));

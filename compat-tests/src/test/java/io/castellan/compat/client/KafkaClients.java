@@ -7,7 +7,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Clients that deal in bytes, with settings beside the defaults. */
+/** Creates producers and consumers of byte arrays with config overrides. */
 final class KafkaClients {
   private KafkaClients() {}
 

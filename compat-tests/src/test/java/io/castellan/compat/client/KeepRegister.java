@@ -15,11 +15,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUP NAME JOURNAL}: one of several that keep a register in a compacted
- * partition, as schema registries do. All read it; the one that they elect enters numbers, each
- * under one of ten subjects, and goes on only when it has read what it wrote. Whoever is elected
- * anew first writes a mark and reads up to it, so that it knows everything. In the journal stands
- * {@code entered SUBJECT NUMBER} for each that is acknowledged and read. It runs until it is ended.
+ * One of several clients that maintain a registry in a compacted partition, as a schema registry
+ * does. Arguments: {@code BOOTSTRAP TOPIC GROUP NAME JOURNAL}. All of them read the partition. The
+ * elected writer registers increasing numbers under ten subjects and reads each back before it
+ * continues. A newly elected writer first writes a barrier record and reads up to it. The journal
+ * gets {@code entered SUBJECT NUMBER} for each entry that was acknowledged and read back.
  */
 public final class KeepRegister {
   private static final int SUBJECTS = 10;
@@ -39,7 +39,7 @@ public final class KeepRegister {
     consumer.seekToBeginning(List.of(partition));
   }
 
-  /** Ends with an error only. */
+  /** Runs until the process is stopped or an error occurs. */
   public static void main(String[] args) throws Exception {
     WriterElection election = WriterElection.of(args[0], args[2], args[3]);
     KeepRegister own = new KeepRegister(args[0], args[1]);
@@ -71,7 +71,7 @@ public final class KeepRegister {
     while (consumer.position(partition) <= offset) {
       read();
     }
-    // It may be a later one, of somebody who was elected in the meantime.
+    // A writer elected in the meantime may have registered a higher number.
     if (register.getOrDefault(subject, -1) < number) {
       throw new IllegalStateException(subject + " " + number + " is not in " + register);
     }

@@ -8,16 +8,16 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT}: makes the ephemeral znode {@code /mine}, watches {@code /watched}, makes {@code
- * /ready}, and waits until somebody changes {@code /watched}. Prints {@code kept} when the session
- * is then the same one, and {@code /mine} is still its own.
+ * Creates the ephemeral znode {@code /mine}, watches {@code /watched}, creates {@code /ready} and
+ * waits for the watch. Prints {@code kept} if it still has the same session and still owns {@code
+ * /mine}. Argument: {@code CONNECT}.
  */
 public final class KeepSession {
   private static final int LIMIT_SECONDS = 60;
 
   private KeepSession() {}
 
-  /** Fails when the watch does not fire in a minute. */
+  /** Fails if the watch does not fire within a minute. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     long id = session.getSessionId();
@@ -34,7 +34,7 @@ public final class KeepSession {
         null);
     session.create("/ready", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     if (!changed.await(LIMIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("the watch has not fired");
+      throw new IllegalStateException("The watch on /watched did not fire");
     }
     boolean same =
         session.exists("/mine", false).getEphemeralOwner() == id && session.getSessionId() == id;

@@ -10,14 +10,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC NAME OFFSET}: commits a transaction, aborts another, and leaves a third
- * one open; each writes {@code NAME} and what became of it, and the first two an offset for the
- * group {@code transactions}. What an earlier run has left open is aborted by the way.
+ * Commits one transaction, aborts a second and leaves a third open. Each writes {@code NAME} and
+ * its outcome, and the first two also send an offset for the group {@code transactions}. A
+ * transaction left open by an earlier run is aborted as a side effect. Arguments: {@code BOOTSTRAP
+ * TOPIC NAME OFFSET}.
  */
 public final class LeaveTransactions {
   private LeaveTransactions() {}
 
-  /** Ends when all of it is on the broker. */
   public static void main(String[] args) {
     try (KafkaProducer<byte[], byte[]> producer = begin(args, "committed")) {
       sendOffset(producer, args, Long.parseLong(args[3]));
@@ -27,7 +27,8 @@ public final class LeaveTransactions {
       sendOffset(producer, args, 1_000_000);
       producer.abortTransaction();
     }
-    begin(args, "open").close(Duration.ZERO); // which ends nothing
+    // closing without a timeout leaves the transaction open
+    begin(args, "open").close(Duration.ZERO);
   }
 
   private static KafkaProducer<byte[], byte[]> begin(String[] args, String fate) {

@@ -8,15 +8,14 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT COUNT}: from one session, asks whether so many znodes exist, which do not, and
- * leaves a watch on each. The session stays open when this ends, as long as its JVM lives.
+ * Registers exists watches on {@code COUNT} nonexistent znodes from one session, which stays open
+ * for the life of the JVM. Arguments: {@code CONNECT COUNT}.
  */
 public final class LeaveWatches {
   private static final int IN_FLIGHT = 500;
 
   private LeaveWatches() {}
 
-  /** Ends when the server holds all of them. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     int count = Integer.parseInt(args[1]);

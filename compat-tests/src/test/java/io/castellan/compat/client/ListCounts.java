@@ -10,8 +10,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC COUNT}: prints {@code word number} of every record that transactions have
- * committed, as soon as there are so many of them.
+ * Reads a word count topic with read_committed and prints {@code word number} for every record.
+ * Arguments: {@code BOOTSTRAP TOPIC COUNT}.
  */
 public final class ListCounts {
   private static final Duration POLL = Duration.ofMillis(100);
@@ -19,7 +19,7 @@ public final class ListCounts {
 
   private ListCounts() {}
 
-  /** Ends at the end of the topic, where it has enough then. */
+  /** Exits once it has at least {@code COUNT} records and has reached the end of the topic. */
   public static void main(String[] args) {
     int wanted = Integer.parseInt(args[2]);
     long deadline = System.nanoTime() + LIMIT_NANOS;

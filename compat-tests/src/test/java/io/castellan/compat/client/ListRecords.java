@@ -16,8 +16,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC…}: a line for each record of each partition, from first to last, then the
- * end offset and the group {@code readers}' committed offset.
+ * Prints every record of each partition, followed by its end offset and the committed offset of the
+ * group {@code readers}. Arguments: {@code BOOTSTRAP TOPIC…}.
  */
 public final class ListRecords {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -25,7 +25,6 @@ public final class ListRecords {
 
   private ListRecords() {}
 
-  /** Prints partition by partition. */
   public static void main(String[] args) {
     Map<String, String> settings =
         Map.of("group.id", "readers", "enable.auto.commit", "false", "auto.offset.reset", "none");

@@ -16,9 +16,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC PREFIX [GROUP]}: prints {@code partition offset value} of every record
- * whose value starts so, and keeps none of the others in memory. With a group only what
- * transactions have committed, and behind it the group's offset on the first partition.
+ * Prints {@code partition offset value} for every record whose value starts with {@code PREFIX},
+ * without keeping the others in memory. With a group it uses read_committed and also prints the
+ * group's offset for the first partition. Arguments: {@code BOOTSTRAP TOPIC PREFIX [GROUP]}.
  */
 public final class ListValues {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -26,11 +26,11 @@ public final class ListValues {
 
   private ListValues() {}
 
-  /** Ends at what is the end when it starts. */
+  /** Reads up to the end offsets as they were at startup. */
   public static void main(String[] args) throws IOException {
     String topic = args[1];
     long deadline = System.nanoTime() + LIMIT_NANOS;
-    // Not closed: that would close the standard output.
+    // Not closed, because that would close standard output.
     Writer out = new BufferedWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
     try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(args[0], settings(args))) {
       List<TopicPartition> partitions =

@@ -15,11 +15,10 @@ import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * {@code CONNECT ROOT}: a line for each znode from {@code ROOT} down, in order of their paths, with
- * all that a client can know of it.
+ * Prints the data, ACL and stat of every znode from {@code ROOT} down, in path order. Arguments:
+ * {@code CONNECT ROOT}.
  *
- * <p>Asks for the children of children as it learns of them, without waiting in between: ten
- * thousand znodes are thirty thousand requests.
+ * <p>Requests are pipelined, because each znode needs three.
  */
 public final class ListZnodes {
   private final ZooKeeper session;
@@ -33,7 +32,6 @@ public final class ListZnodes {
     this.session = session;
   }
 
-  /** Prints the tree. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     ListZnodes listing = new ListZnodes(session);
@@ -85,7 +83,10 @@ public final class ListZnodes {
         null);
   }
 
-  /** A znode's children are asked for before its own answer is counted: zero is reached once. */
+  /**
+   * Counts a response. Children are requested before their parent's response is counted, so the
+   * count reaches zero only once.
+   */
   private void answered() {
     if (outstanding.decrementAndGet() == 0) {
       done.countDown();
@@ -122,7 +123,10 @@ public final class ListZnodes {
         .collect(Collectors.joining(","));
   }
 
-  /** What the answers said of one; written by the client's event thread, read after the last. */
+  /**
+   * The results for one znode. Written by the client's event thread and read after the last
+   * response.
+   */
   private static final class Znode {
     private String data = "";
     private String acl = "";

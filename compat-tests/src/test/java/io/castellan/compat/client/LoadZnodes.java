@@ -13,10 +13,10 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT get|set|create OPERATIONS RATE ROOT}: from four sessions, each with the next of
- * the servers in {@code CONNECT}, reads or replaces one znode of 100 bytes or creates new ones
- * below {@code ROOT}, evenly at {@code RATE} a second or, if that is 0, as fast as the server
- * answers with fifty under way on each session. Prints operations per second.
+ * Generates ZooKeeper load from four sessions spread over the servers, and prints the operations
+ * per second. Arguments: {@code CONNECT get|set|create OPERATIONS RATE ROOT}. It reads or
+ * overwrites one 100-byte znode, or creates new ones under {@code ROOT}. It sends {@code RATE}
+ * operations per second or, if that is 0, keeps 50 in flight per session.
  */
 public final class LoadZnodes {
   private static final int SESSIONS = 4;
@@ -34,7 +34,6 @@ public final class LoadZnodes {
     this.root = root;
   }
 
-  /** Ends when every operation is answered. */
   public static void main(String[] args) throws Exception {
     int operations = Integer.parseInt(args[2]) / SESSIONS;
     double rate = Double.parseDouble(args[3]) / SESSIONS;
@@ -49,7 +48,8 @@ public final class LoadZnodes {
     long begun = System.nanoTime();
     for (int i = 0; i < SESSIONS; i++) {
       ZooKeeper session = sessions.get(i);
-      session.sync(args[4], (code, path, context) -> {}, null); // another server has made it
+      // the root may have been created through another server
+      session.sync(args[4], (code, path, context) -> {}, null);
       String prefix = "/s" + i + "-";
       Thread sender =
           new Thread(() -> load.send(session, prefix, operations, rate, done), "load-" + i);
@@ -73,7 +73,8 @@ public final class LoadZnodes {
     for (int i = 0; i < operations; i++) {
       if (rate > 0) {
         long due = begun + (long) (i * 1e9 / rate);
-        // Up to a millisecond early: a wake-up for each of many operations costs more than they do.
+        // Send up to a millisecond early, because a wake-up per operation would cost more than the
+        // operation.
         while (due - System.nanoTime() > EARLY_NANOS) {
           LockSupport.parkNanos(EARLY_NANOS);
         }

@@ -24,11 +24,11 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * {@code BOOTSTRAP TOPIC PID COUNT RUN}: makes a topic of one partition, fills it, deletes its
- * first records, fills it further and deletes it, again and again; kills the process {@code PID}
- * while the step number {@code COUNT} is under way or just done; and prints {@code partition offset
- * value} of every record that was acknowledged and that nobody had asked to delete. {@code RUN} is
- * what the values start with; then comes which of the topics of that name it is, and a dash.
+ * Repeatedly creates a single-partition topic, fills it, deletes its first records, fills it
+ * further and deletes it. It kills process {@code PID} during or just after step {@code COUNT},
+ * then prints {@code partition offset value} for every acknowledged record whose deletion was not
+ * requested. Each value starts with {@code RUN}, the topic's incarnation number and a dash.
+ * Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
  */
 public final class MakeTopicUntilKilled {
   private static final int RECORDS = 10;
@@ -50,7 +50,6 @@ public final class MakeTopicUntilKilled {
     this.killAt = Integer.parseInt(args[3]);
   }
 
-  /** Ends when the server was killed. */
   public static void main(String[] args) throws Exception {
     MakeTopicUntilKilled work = new MakeTopicUntilKilled(args);
     CompletableFuture<Void> failure = new CompletableFuture<>();
@@ -70,7 +69,8 @@ public final class MakeTopicUntilKilled {
     try {
       CompletableFuture.anyOf(failure, work.server.onExit()).get(LIMIT_S, TimeUnit.SECONDS);
     } finally {
-      work.producer.close(Duration.ZERO); // or both would look for their server for ever
+      // otherwise both clients would retry the dead server forever
+      work.producer.close(Duration.ZERO);
       work.admin.close(Duration.ZERO);
     }
     StringBuilder lines = new StringBuilder();
@@ -95,7 +95,7 @@ public final class MakeTopicUntilKilled {
     delete();
   }
 
-  /** Kills the server a moment later, if this is the step. */
+  /** Schedules the kill after a short random delay if this is the chosen step. */
   private void beginStep() {
     if (++steps == killAt) {
       int delayUs = new Random().nextInt(20_000);
@@ -104,7 +104,10 @@ public final class MakeTopicUntilKilled {
     }
   }
 
-  /** The name is free a little after the topic was deleted; one that a kill has left is deleted. */
+  /**
+   * Creates the topic, retrying while a deletion is in progress and deleting a topic left by an
+   * earlier kill.
+   */
   private void make() throws Exception {
     NewTopic topic = new NewTopic(partition.topic(), 1, (short) 1);
     while (!succeeds(admin.createTopics(List.of(topic)).all(), TopicExistsException.class)) {

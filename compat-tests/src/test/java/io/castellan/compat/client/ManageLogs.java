@@ -25,11 +25,12 @@ import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Fills logs with the same batches each time and does to them what administrators do: {@code
- * bootstrap directory other-directory [retention]}. Prints what comes of it, the directories by the
- * names {@code A} and {@code B}; with the last word it also waits for retention to have its way.
+ * Fills logs with deterministic batches, runs administrative operations on them and prints the
+ * results, naming the log directories {@code A} and {@code B}. Arguments: {@code bootstrap
+ * directory other-directory [retention]}. With the last argument it also waits for retention to
+ * delete segments.
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
 public final class ManageLogs {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(90);
@@ -45,7 +46,6 @@ public final class ManageLogs {
     this.names = names;
   }
 
-  /** Does it all. */
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
       ManageLogs steps = new ManageLogs(admin, args[0], Map.of(args[1], "A", args[2], "B"));
@@ -55,7 +55,8 @@ public final class ManageLogs {
       if (args.length > 3) {
         steps.retention();
       }
-      // Last: a broker of stock is now and then without the log, or the directory, after it.
+      // Last, because an Apache Kafka broker occasionally loses the log or the directory after a
+      // move.
       steps.move(args[1], args[2]);
     }
   }
@@ -64,14 +65,16 @@ public final class ManageLogs {
     System.out.println(line);
   }
 
-  /** Records have old timestamps: retention comes when it likes, and must find nothing. */
+  /**
+   * Creates a topic with retention disabled by default, because the records have old timestamps.
+   */
   private void create(String topic, Map<String, String> config) throws Exception {
     Map<String, String> kept = new HashMap<>(Map.of("retention.ms", "-1"));
     kept.putAll(config);
     admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(kept))).all().get();
   }
 
-  /** One batch after the other: nothing is left to the producer's timing. */
+  /** Sends one record per batch, so that the log does not depend on the producer's timing. */
   private void fill(String topic, int batches, String codec, long timestamp) throws Exception {
     Random random = new Random(topic.hashCode());
     try (KafkaProducer<byte[], byte[]> producer =
@@ -90,7 +93,7 @@ public final class ManageLogs {
     }
   }
 
-  /** What the files of these are compared of. */
+  /** Creates the topics whose segment files are compared. */
   private void files() throws Exception {
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       String topic = "files-" + codec;
@@ -136,7 +139,7 @@ public final class ManageLogs {
         deleted -> Long.toString(deleted.lowWatermark()));
   }
 
-  /** What an answer says. */
+  /** Formats a successful result. */
   private interface Told<T> {
     String of(T answer) throws Exception;
   }
@@ -224,7 +227,7 @@ public final class ManageLogs {
         return dir.getKey();
       }
     }
-    throw new IllegalStateException(topic + " lies nowhere");
+    throw new IllegalStateException(topic + " is in no log directory");
   }
 
   private List<String> describe(String topic) {
@@ -274,7 +277,7 @@ public final class ManageLogs {
     long deadline = System.nanoTime() + LIMIT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new IllegalStateException(what + " did not come about");
+        throw new IllegalStateException(what + " did not happen in time");
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

@@ -10,9 +10,9 @@ import org.apache.kafka.common.PartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC BROKER PID}: writes with acks=all to a partition that the broker leads,
- * kills its process, and prints the seconds until the first record is acknowledged that was sent
- * after that.
+ * Produces with acks=all to a partition that a broker leads, kills that broker, and prints the
+ * seconds until a record sent after the kill is acknowledged. Arguments: {@code BOOTSTRAP TOPIC
+ * BROKER PID}.
  */
 public final class MeasureGap {
   private static final int RECORDS_BEFORE = 2_000;
@@ -20,7 +20,7 @@ public final class MeasureGap {
 
   private MeasureGap() {}
 
-  /** Fails when a record does. */
+  /** Fails if any send fails. */
   public static void main(String[] args) throws Exception {
     ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3])).orElseThrow();
     AtomicLong acknowledged = new AtomicLong();

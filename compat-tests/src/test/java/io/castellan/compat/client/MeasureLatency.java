@@ -17,21 +17,19 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC RATE SECONDS WARM_UP_SECONDS ACKS [TRACE]}: sends records of 1 KiB, evenly
- * at {@code RATE} a second, and consumes them at the same time. Prints the 50th, the 99th and the
- * 99.9th percentile of the time from when a record was due to be sent to when the consumer had it,
- * in microseconds. The file {@code TRACE} gets two longs for each record: when it was due, by
- * {@link System#nanoTime}, and the nanoseconds that it took.
+ * Produces 1 KiB records at {@code RATE} per second while consuming them, and prints the p50, p99
+ * and p99.9 end-to-end latency in microseconds. Arguments: {@code BOOTSTRAP TOPIC RATE SECONDS
+ * WARM_UP_SECONDS ACKS [TRACE]}. The file {@code TRACE} gets two longs per record: its scheduled
+ * send time by {@link System#nanoTime}, and its latency in nanoseconds.
  *
- * <p>A record's time starts when it was due, not when it was sent: a stall then counts for every
- * record that it delayed.
+ * <p>Latency is measured from the scheduled send time, so a stall counts for every record that it
+ * delays.
  */
 public final class MeasureLatency {
   private static final int RECORD_SIZE = 1024;
 
   private MeasureLatency() {}
 
-  /** Ends when the last record has been consumed. */
   public static void main(String[] args) throws Exception {
     int rate = Integer.parseInt(args[2]);
     int count = rate * Integer.parseInt(args[3]);

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
-/** {@code poll} as every client library from 0.9 on has it. */
+/** Calls {@code KafkaConsumer.poll} in a way that works with every client library from 0.9 on. */
 final class Polling {
   private Polling() {}
 
@@ -17,7 +17,7 @@ final class Polling {
     }
   }
 
-  @SuppressWarnings("unchecked") // What the method of the older libraries declares.
+  @SuppressWarnings("unchecked") // The older libraries declare this return type.
   private static ConsumerRecords<byte[], byte[]> pollForMs(
       KafkaConsumer<byte[], byte[]> consumer, long ms) {
     try {

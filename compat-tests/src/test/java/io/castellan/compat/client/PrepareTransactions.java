@@ -6,14 +6,13 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * {@code BOOTSTRAP TOPIC PID NAME}: writes {@code NAME-committed} and {@code NAME-aborted} in a
- * transaction each, kills the process {@code PID}, which leads the topic, and ends both
- * transactions: their coordinator can then decide, but tell nobody.
+ * Writes {@code NAME-committed} and {@code NAME-aborted} in separate transactions, kills the
+ * topic's leader {@code PID}, and ends both. The coordinator can then store the outcomes but cannot
+ * write the markers. Arguments: {@code BOOTSTRAP TOPIC PID NAME}.
  */
 public final class PrepareTransactions {
   private PrepareTransactions() {}
 
-  /** Ends when both decisions are stored. */
   public static void main(String[] args) throws Exception {
     try (KafkaProducer<byte[], byte[]> committed = begin(args, "committed");
         KafkaProducer<byte[], byte[]> aborted = begin(args, "aborted")) {

@@ -6,13 +6,12 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * {@code CONNECT PATH…}: a line for each path: {@code none}, or its children, who owns it (0 for
- * nobody), and its data.
+ * Prints one line per path: {@code none}, or the znode's children, ephemeral owner (0 if
+ * persistent) and data. Arguments: {@code CONNECT PATH…}.
  */
 public final class PrintZnodes {
   private PrintZnodes() {}
 
-  /** Prints them. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSession.open(args[0]);
     try {

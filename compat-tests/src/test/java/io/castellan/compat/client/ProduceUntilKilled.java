@@ -13,18 +13,17 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code BOOTSTRAP TOPIC PID COUNT RUN}: produces to all partitions of a topic as fast as it can,
- * kills the process {@code PID} after {@code COUNT} acknowledgements while more are under way, and
- * prints {@code partition offset value} of every record that was acknowledged, before the kill or
- * after. {@code RUN} is what the values start with, unlike those of other runs.
+ * Produces to all partitions of a topic at full speed and kills process {@code PID} after {@code
+ * COUNT} acknowledgements. Prints {@code partition offset value} for every acknowledged record;
+ * each value starts with {@code RUN}. Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
  */
 public final class ProduceUntilKilled {
   private ProduceUntilKilled() {}
 
   /**
-   * Ends when the server was killed and the answers that it had sent before are read.
+   * Exits after the kill, once the responses already received are processed.
    *
-   * @throws Exception when a record fails before the kill
+   * @throws Exception if a send fails before the kill
    */
   public static void main(String[] args) throws Exception {
     ProcessHandle server = ProcessHandle.of(Long.parseLong(args[2])).orElseThrow();
@@ -56,7 +55,7 @@ public final class ProduceUntilKilled {
     if (early != null && killed.getCount() > 0) {
       throw early;
     }
-    // Answers that are already here still count; for the rest there is no one to wait for.
+    // Process the responses that have arrived, but do not wait for the dead server.
     producer.close(Duration.ofSeconds(1));
     StringBuilder lines = new StringBuilder();
     acknowledged.forEach(line -> lines.append(line).append('\n'));

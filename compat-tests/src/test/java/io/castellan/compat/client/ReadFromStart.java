@@ -8,20 +8,19 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * {@code BOOTSTRAP TOPIC RECORDS SECONDS BEGIN_NANOS…}: at each of these moments of {@link
- * System#nanoTime}, reads a topic of one partition from its beginning, as fast as it can, until it
- * has so many records or the seconds are over. Prints a line for each time: when it began, when it
- * ended, and how many records it has read.
+ * At each given {@link System#nanoTime} value, reads a single-partition topic from the beginning
+ * until it has {@code RECORDS} records or {@code SECONDS} have passed. Prints the start time, end
+ * time and record count of each pass. Arguments: {@code BOOTSTRAP TOPIC RECORDS SECONDS
+ * BEGIN_NANOS…}.
  */
 public final class ReadFromStart {
-  /** As kafka-consumer-perf-test.sh has it. */
+  /** The same config as kafka-consumer-perf-test.sh. */
   private static final Map<String, String> SETTINGS =
       Map.of(
           "enable.auto.commit", "false", "receive.buffer.bytes", "2097152", "check.crcs", "false");
 
   private ReadFromStart() {}
 
-  /** Ends after the last time. */
   public static void main(String[] args) {
     TopicPartition partition = new TopicPartition(args[1], 0);
     long wanted = Long.parseLong(args[2]);

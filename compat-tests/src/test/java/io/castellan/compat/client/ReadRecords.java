@@ -12,9 +12,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 
 /**
- * {@code BOOTSTRAP COUNT TOPIC…}: a line for each of that many records of each topic's first
- * partition: {@code topic|key|value|timestamp|headers}, with {@code -} for what the client library
- * does not know.
+ * Prints {@code COUNT} records from the first partition of each topic as {@code
+ * topic|key|value|timestamp|headers}, with {@code -} for fields that the client library lacks.
+ * Arguments: {@code BOOTSTRAP COUNT TOPIC…}.
  *
  * <p>It runs with every client library from 0.9 on.
  */
@@ -24,7 +24,6 @@ public final class ReadRecords {
 
   private ReadRecords() {}
 
-  /** Reads topic by topic. */
   public static void main(String[] args) throws ReflectiveOperationException {
     int count = Integer.parseInt(args[1]);
     StringBuilder lines = new StringBuilder();
@@ -40,8 +39,9 @@ public final class ReadRecords {
         Map.of(
             "group.id", "reader", "enable.auto.commit", "false", "auto.offset.reset", "earliest");
     try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(bootstrap, settings)) {
-      long deadline = System.nanoTime() + LIMIT_NANOS; // a busy machine may take as long to load it
-      // Its parameter was a List before 0.10.
+      // starts here because loading the consumer is slow on a busy machine
+      long deadline = System.nanoTime() + LIMIT_NANOS;
+      // The parameter of assign was a List before 0.10.
       method("assign").invoke(consumer, List.of(new TopicPartition(topic, 0)));
       int found = 0;
       while (found < count) {
@@ -93,7 +93,7 @@ public final class ReadRecords {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Since 0.11. */
+  /** Isolates the header API, which exists since 0.11. */
   private static final class Headers {
     static String text(ConsumerRecord<byte[], byte[]> record) {
       StringBuilder all = new StringBuilder();

@@ -21,11 +21,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUP}: members of a share group accept, give back, reject and keep
- * records, and leave with some; it prints who got what, how often, which is the same with every
- * broker that knows share groups.
+ * Has share consumers accept, release, reject and renew records and leave while holding some, and
+ * prints each record's delivery count. The output is the same for every broker that supports share
+ * groups. Arguments: {@code BOOTSTRAP TOPIC GROUP}.
  *
- * <p>It needs the client library of 4.4.
+ * <p>It needs the 4.4 client library.
  */
 public final class ShareRecords implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -40,13 +40,12 @@ public final class ShareRecords implements AutoCloseable {
     this.bootstrap = bootstrap;
     this.topic = topic;
     this.group = group;
-    // What is sent together is one batch.
+    // The long linger puts all records before a flush into one batch.
     this.producer =
         new KafkaProducer<>(
             settings("linger.ms", "20000"), new StringSerializer(), new StringSerializer());
   }
 
-  /** Ends when everybody has got everything. */
   public static void main(String[] args) throws Exception {
     try (ShareRecords play = new ShareRecords(args[0], args[1], args[2])) {
       play.run();
@@ -86,7 +85,7 @@ public final class ShareRecords implements AutoCloseable {
       try (KafkaShareConsumer<String, String> first = join("batch_optimized")) {
         begin(first);
         send(10);
-        // One batch, handed out whole although it is longer than what was asked for.
+        // The batch is delivered whole, although it exceeds max.poll.records.
         print("first", take(first, 10, ShareRecords::judge));
         print("first again", take(first, 3, (member, record) -> AcknowledgeType.ACCEPT));
         send(6);
@@ -99,7 +98,10 @@ public final class ShareRecords implements AutoCloseable {
     }
   }
 
-  /** The group begins at the end of the topic: what comes before that is for nobody. */
+  /**
+   * Produces until the consumer gets a record, because the group starts at the end of the topic and
+   * skips earlier ones.
+   */
   private void begin(KafkaShareConsumer<String, String> member) {
     long deadline = System.nanoTime() + LIMIT_NANOS;
     List<ConsumerRecord<String, String>> found = new ArrayList<>();
@@ -108,7 +110,7 @@ public final class ShareRecords implements AutoCloseable {
       producer.flush();
       member.poll(POLL).forEach(found::add);
     }
-    // Those that were sent while the first was on its way.
+    // Drain the records that were produced while the first was in flight.
     while (!found.isEmpty()) {
       found.forEach(member::acknowledge);
       commit(member);
@@ -124,7 +126,7 @@ public final class ShareRecords implements AutoCloseable {
     producer.flush();
   }
 
-  /** What a member says of a record. */
+  /** Chooses how to acknowledge a record. */
   private interface Judgement {
     AcknowledgeType of(KafkaShareConsumer<String, String> member, ConsumerRecord<?, String> record);
   }
@@ -138,7 +140,7 @@ public final class ShareRecords implements AutoCloseable {
     };
   }
 
-  /** Takes so many different records, and returns how often each had been handed out. */
+  /** Consumes {@code count} distinct records and returns the delivery count of each. */
   private static Map<String, Integer> take(
       KafkaShareConsumer<String, String> member, int count, Judgement judgement) {
     Map<String, Integer> taken = new TreeMap<>();

@@ -25,17 +25,17 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * {@code BOOTSTRAP TOPIC GROUP COUNT PID}: members of a share group accept records of committed
- * transactions that are not older than an hour, and the process {@code PID} is killed when they are
- * through with a third of them. It ends when they have got all, and prints what should not be:
+ * Has share consumers accept the committed records of the last hour, and kills process {@code PID}
+ * after a third of them. Arguments: {@code BOOTSTRAP TOPIC GROUP COUNT PID}. Once all are consumed
+ * it prints the violations:
  *
  * <pre>
- * lost: [VALUE…]        nobody has got it, or nobody was told whether it is accepted
- * twice: [VALUE…]       somebody has got it after it was accepted
- * unwanted: [VALUE…]    it is too old, or its transaction was aborted
+ * lost: [VALUE…]        never delivered
+ * twice: [VALUE…]       delivered again after it was accepted
+ * unwanted: [VALUE…]    too old, or from an aborted transaction
  * </pre>
  *
- * <p>It needs the client library of 4.4.
+ * <p>It needs the 4.4 client library.
  */
 public final class ShareUntilKilled {
   private static final int PARTITIONS = 4;
@@ -51,7 +51,7 @@ public final class ShareUntilKilled {
   private final Set<String> wanted = ConcurrentHashMap.newKeySet();
   private final Set<String> accepted = ConcurrentHashMap.newKeySet();
 
-  /** Their members were not told whether they are accepted. */
+  /** Records whose acknowledgement was not confirmed by the broker. */
   private final Set<String> doubtful = ConcurrentHashMap.newKeySet();
 
   private final Set<String> twice = new ConcurrentSkipListSet<>();
@@ -65,7 +65,7 @@ public final class ShareUntilKilled {
     this.group = group;
   }
 
-  /** Ends when everybody has got everything, or after two minutes. */
+  /** Exits when all records are consumed, or after two minutes. */
   public static void main(String[] args) throws Exception {
     ShareUntilKilled play = new ShareUntilKilled(args[0], args[1], args[2]);
     play.prepare(Integer.parseInt(args[3]));
@@ -174,7 +174,7 @@ public final class ShareUntilKilled {
         if (!records.isEmpty()) {
           accept(member, records);
           if (accepted.size() > wanted.size() / 3) {
-            server.destroyForcibly(); // nothing happens when it is dead
+            server.destroyForcibly(); // harmless if it is already dead
           }
         }
       }
@@ -204,7 +204,7 @@ public final class ShareUntilKilled {
     }
   }
 
-  /** By partition, whether its records are accepted. */
+  /** Commits the acknowledgements and returns, per partition, whether that succeeded. */
   private static Map<Integer, Boolean> commit(KafkaShareConsumer<String, String> member) {
     Map<Integer, Boolean> outcomes = new ConcurrentHashMap<>();
     try {

@@ -5,11 +5,13 @@ import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** {@code BOOTSTRAP TOPIC COUNT}: that many records, spread evenly over the topic's partitions. */
+/**
+ * Produces {@code COUNT} records, spread evenly over a topic's partitions. Arguments: {@code
+ * BOOTSTRAP TOPIC COUNT}.
+ */
 public final class SpreadRecords {
   private SpreadRecords() {}
 
-  /** Ends when every record is acknowledged. */
   public static void main(String[] args) throws Exception {
     int count = Integer.parseInt(args[2]);
     try (KafkaProducer<byte[], byte[]> producer =

@@ -8,15 +8,14 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
- * Makes a topic and prints the seconds until each of its partitions has a leader: {@code bootstrap
- * topic partitions}.
+ * Creates a topic and prints the seconds until every partition has a leader. Arguments: {@code
+ * bootstrap topic partitions}.
  */
 public final class TimeCreation {
   private static final int LIMIT_MS = 300_000;
 
   private TimeCreation() {}
 
-  /** Makes the topic and prints a number. */
   public static void main(String[] args) throws Exception {
     int partitions = Integer.parseInt(args[2]);
     try (Admin admin =
@@ -43,7 +42,7 @@ public final class TimeCreation {
     }
   }
 
-  @SuppressWarnings("NullAway") // the answer has the topic that was asked for
+  @SuppressWarnings("NullAway") // the result contains the requested topic
   private static long led(Admin admin, String topic) throws Exception {
     return admin
         .describeTopics(List.of(topic))

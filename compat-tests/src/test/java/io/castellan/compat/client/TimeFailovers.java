@@ -17,17 +17,17 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
- * {@code BOOTSTRAP ZOOKEEPER_PORT PARTITIONS PID_OF_0 PID_OF_1 …}: prints how many seconds it takes
- * to make a topic of so many partitions; from the controller's resignation until the next one has
- * made a small topic; and from the kill of a broker that is not the controller until others lead
- * all that it has led.
+ * Prints three durations in seconds: creating a topic with {@code PARTITIONS} partitions; from the
+ * controller's resignation until its successor has created a small topic; and from the kill of a
+ * non-controller broker until all its partitions have new leaders. Arguments: {@code BOOTSTRAP
+ * ZOOKEEPER_PORT PARTITIONS PID_OF_0 PID_OF_1 …}.
  */
 public final class TimeFailovers {
   private static final long LIMIT_NANOS = Duration.ofMinutes(10).toNanos();
   private static final long PAUSE_NANOS = Duration.ofMillis(50).toNanos();
   private static final int NOBODY = -1;
 
-  /** ZooKeeper's operation. */
+  /** ZooKeeper's getData opcode. */
   private static final int GET_DATA = 4;
 
   private static final Pattern CONTROLLER = Pattern.compile("\"brokerid\":(\\d)");
@@ -38,7 +38,6 @@ public final class TimeFailovers {
     this.admin = admin;
   }
 
-  /** One after the other. */
   public static void main(String[] args) throws Exception {
     int zooKeeperPort = Integer.parseInt(args[1]);
     int partitions = Integer.parseInt(args[2]);
@@ -54,13 +53,15 @@ public final class TimeFailovers {
 
       long dismissed = System.nanoTime();
       try (RawSession session = RawSession.open(zooKeeperPort)) {
-        session.ask(Ops.delete("/controller", -1)); // as administrators do it
+        // the usual way to force a controller election
+        session.ask(Ops.delete("/controller", -1));
         session.ask(Ops.closeSession());
       }
       cluster.make("made-by-the-next", 1);
       System.out.println(secondsSince(dismissed));
 
-      cluster.awaitReplicas("many"); // or nobody else may lead what the victim has
+      // otherwise the victim's partitions may have no other ISR member
+      cluster.awaitReplicas("many");
       int victim = controller(zooKeeperPort) == 2 ? 1 : 2;
       ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3 + victim])).orElseThrow();
       long killed = System.nanoTime();
@@ -86,14 +87,18 @@ public final class TimeFailovers {
     }
   }
 
-  /** Returns the seconds until each partition has a leader, and every replica its log. */
+  /**
+   * Creates a topic and returns the seconds until every partition has a leader and every replica
+   * has a log.
+   */
   private double make(String topic, int partitions) throws Exception {
     long begun = System.nanoTime();
     NewTopic wanted = new NewTopic(topic, Optional.of(partitions), Optional.empty());
     CreateTopicsResult creation = admin.createTopics(List.of(wanted));
     while (!isLed(topic, partitions, NOBODY) || !hasLogs(topic)) {
       if (creation.all().isCompletedExceptionally()) {
-        creation = admin.createTopics(List.of(wanted)); // which says so if it is there
+        // the retry fails harmlessly if the topic exists
+        creation = admin.createTopics(List.of(wanted));
       }
       pause(topic, begun);
     }
@@ -116,7 +121,7 @@ public final class TimeFailovers {
 
   private static void pause(String topic, long begun) {
     if (System.nanoTime() - begun > LIMIT_NANOS) {
-      throw new IllegalStateException(topic + " is not led");
+      throw new IllegalStateException(topic + " did not become ready in time");
     }
     LockSupport.parkNanos(PAUSE_NANOS);
   }
@@ -126,7 +131,7 @@ public final class TimeFailovers {
         == partitions;
   }
 
-  @SuppressWarnings("NullAway") // the answer has the topic that was asked for
+  @SuppressWarnings("NullAway") // the result contains the requested topic
   private List<TopicPartitionInfo> describe(String topic) throws Exception {
     try {
       return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions();
@@ -135,7 +140,9 @@ public final class TimeFailovers {
     }
   }
 
-  /** Brokers tell of leaders before the last log is made. */
+  /**
+   * Returns whether every replica has a log. Brokers report leaders before all logs are created.
+   */
   private boolean hasLogs(String topic) throws Exception {
     List<Integer> brokers = admin.describeCluster().nodes().get().stream().map(Node::id).toList();
     long logs =

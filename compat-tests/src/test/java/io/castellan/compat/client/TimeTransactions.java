@@ -5,15 +5,14 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * {@code BOOTSTRAP TOPIC COUNT RECORDS}: one transaction after another, of so many records of 100
- * bytes in the topic's first partition. Prints transactions a second.
+ * Runs {@code COUNT} sequential transactions of {@code RECORDS} 100-byte records on partition 0,
+ * and prints the transactions per second. Arguments: {@code BOOTSTRAP TOPIC COUNT RECORDS}.
  */
 public final class TimeTransactions {
   private static final int RECORD_SIZE = 100;
 
   private TimeTransactions() {}
 
-  /** Ends when the last transaction is committed. */
   public static void main(String[] args) {
     int count = Integer.parseInt(args[2]);
     int records = Integer.parseInt(args[3]);

@@ -10,13 +10,12 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * {@code CONNECT get|set OPERATIONS RATE NODE}: reads or writes a znode of 100 bytes, which it
- * makes, one operation after another or, if {@code RATE} is not 0, each when it is due, whatever
- * became of those before it. Prints the median, the 99th and the 99.9th percentile in microseconds,
- * at a rate counted from when the operation was due.
+ * Creates a 100-byte znode, reads or writes it, and prints the p50, p99 and p99.9 latency in
+ * microseconds. Arguments: {@code CONNECT get|set OPERATIONS RATE NODE}. Operations are sequential
+ * if {@code RATE} is 0. Otherwise they are sent on a fixed schedule, and latency is measured from
+ * the scheduled time.
  *
- * <p>At a rate, as many operations as are due in five seconds come first and do not count: in
- * those, the slowest wait for this client, whose code is run for the first time.
+ * <p>With a rate, a five-second warm-up of this client is not counted.
  */
 public final class TimeZnodes {
   private static final byte[] DATA = new byte[100];
@@ -24,7 +23,6 @@ public final class TimeZnodes {
 
   private TimeZnodes() {}
 
-  /** Ends when every operation is answered. */
   public static void main(String[] args) throws Exception {
     boolean get = args[1].equals("get");
     int operations = Integer.parseInt(args[2]);

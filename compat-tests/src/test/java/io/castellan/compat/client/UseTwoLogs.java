@@ -18,11 +18,11 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Writes to the topics {@code one} and {@code two} of broker 0, and prints what of them is served:
- * {@code bootstrap failed}. Makes them if there are none; waits until so many log directories have
- * failed, each of which has one of them.
+ * Writes to the topics {@code one} and {@code two} on broker 0, creating them if needed, and prints
+ * which are still served. Each is in its own log directory, and the program first waits until
+ * {@code failed} directories are offline. Arguments: {@code bootstrap failed}.
  */
-@SuppressWarnings("NullAway") // answers are asked for what they were asked
+@SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
 public final class UseTwoLogs {
   private static final List<String> TOPICS = List.of("one", "two");
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(50);
@@ -35,7 +35,6 @@ public final class UseTwoLogs {
     this.bootstrap = bootstrap;
   }
 
-  /** Does it. */
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
       UseTwoLogs steps = new UseTwoLogs(admin, args[0]);
@@ -46,11 +45,14 @@ public final class UseTwoLogs {
       }
       int failed = Integer.parseInt(args[1]);
       long deadline = System.nanoTime() + LIMIT_NANOS;
-      steps.write(); // or nobody would notice
+      steps.write(); // the broker notices a failed directory only on I/O
       while (steps.failed() != failed || steps.led().size() != TOPICS.size() - failed) {
         if (System.nanoTime() > deadline) {
           throw new IllegalStateException(
-              "log directories that have failed: " + steps.failed() + ", led: " + steps.led());
+              "Offline log directories: "
+                  + steps.failed()
+                  + ", topics with a leader: "
+                  + steps.led());
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
       }
@@ -67,7 +69,7 @@ public final class UseTwoLogs {
         .count();
   }
 
-  /** Writes a record to each, and says to which. */
+  /** Writes a record to each topic and returns the topics that accepted it. */
   private List<String> write() throws InterruptedException {
     Map<String, String> settings =
         Map.of(
@@ -89,7 +91,7 @@ public final class UseTwoLogs {
           producer.send(new ProducerRecord<>(topic, 0, null, value)).get();
           written.add(topic);
         } catch (ExecutionException refused) {
-          // Or it was not even sent: nobody leads the partition.
+          // The write failed, or was never sent because the partition has no leader.
         }
       }
     }

@@ -11,19 +11,20 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.RecordMetadata;
 
 /**
- * {@code BOOTSTRAP RELEASE TIMESTAMP TOPIC=CODEC…}: batches of one, of some and of many records to
- * each topic, the same each time: a producer sends all that it was given when it is closed. Runs
- * with every client library from 0.8.2 on.
+ * Writes deterministic batches of several sizes to each topic, using one producer per batch so that
+ * closing it sends the batch whole. Arguments: {@code BOOTSTRAP RELEASE TIMESTAMP TOPIC=CODEC…}. It
+ * runs with every client library from 0.8.2 on.
  */
 public final class WriteBatches {
-  /** How many records a batch has; the values of the last make several blocks of any codec. */
+  /**
+   * The record count of each batch. The largest spans several compression blocks in every codec.
+   */
   private static final int[] COUNTS = {1, 5, 40, 300};
 
   private static final int VALUE_BYTES = 400;
 
   private WriteBatches() {}
 
-  /** Ends when all are acknowledged. */
   public static void main(String[] args) throws Exception {
     for (String topicAndCodec : Arrays.asList(args).subList(3, args.length)) {
       String[] parts = topicAndCodec.split("=", 2);
@@ -57,7 +58,8 @@ public final class WriteBatches {
         byte[] key = ("key " + i).getBytes(StandardCharsets.UTF_8);
         byte[] value = new byte[random.nextInt(VALUE_BYTES)];
         for (int at = 0; at < value.length; at++) {
-          value[at] = (byte) ('a' + random.nextInt(4)); // some of it can be packed
+          // a small alphabet keeps the value compressible
+          value[at] = (byte) ('a' + random.nextInt(4));
         }
         sent.add(producer.send(WriteRecords.record(topic, release, timestamp + i, key, value)));
       }

@@ -12,17 +12,16 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
 /**
- * {@code BOOTSTRAP RELEASE COUNT TIMESTAMP TOPIC=CODEC…}: that many records to each topic, with a
- * key, a timestamp that counts from the one given, and a header, as far as the client library knows
- * them.
+ * Writes {@code COUNT} records to each topic, with a key and, if the client library supports them,
+ * an increasing timestamp and a header. Arguments: {@code BOOTSTRAP RELEASE COUNT TIMESTAMP
+ * TOPIC=CODEC…}.
  *
- * <p>It runs with every client library from 0.8.2 on. What one of them lacks is found out by the
- * linkage error, so each kind of record is made by a class of its own.
+ * <p>It runs with every client library from 0.8.2 on. Missing features are detected by linkage
+ * errors, so each record variant is built in a separate class.
  */
 public final class WriteRecords {
   private WriteRecords() {}
 
-  /** Writes topic by topic; prints nothing. */
   public static void main(String[] args) throws Exception {
     String release = args[1];
     int count = Integer.parseInt(args[2]);
@@ -46,7 +45,7 @@ public final class WriteRecords {
     }
   }
 
-  /** A record for the first partition, with all that the client library lets it have. */
+  /** Returns a record for partition 0 with every field that the client library supports. */
   static ProducerRecord<byte[], byte[]> record(
       String topic, String release, long timestamp, byte[] key, byte[] value) {
     try {
@@ -64,7 +63,7 @@ public final class WriteRecords {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Since 0.11. */
+  /** Builds a record with headers, which exist since 0.11. */
   private static final class WithHeaders {
     static ProducerRecord<byte[], byte[]> record(
         String topic, String release, long timestamp, byte[] key, byte[] value) {
@@ -73,7 +72,7 @@ public final class WriteRecords {
     }
   }
 
-  /** Since 0.10. */
+  /** Builds a record with a timestamp, which exists since 0.10. */
   private static final class WithTimestamp {
     static ProducerRecord<byte[], byte[]> record(
         String topic, long timestamp, byte[] key, byte[] value) {

@@ -23,9 +23,8 @@ import org.apache.kafka.common.utils.Timer;
 import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
- * A member of a group that shares no partitions but elects one of its members: the one whose name
- * comes first. Its protocol is of the type {@code sr}, like that of schema registries, which build
- * on the same class of the client library.
+ * A group member that elects a writer instead of assigning partitions; the member with the lowest
+ * name wins. It uses the protocol type {@code sr} and the same base class as schema registries do.
  */
 final class WriterElection extends AbstractCoordinator {
   private static final int MAX_IN_FLIGHT = 100;
@@ -70,7 +69,7 @@ final class WriterElection extends AbstractCoordinator {
         500);
   }
 
-  /** Becomes a member with the first {@link #poll}. */
+  /** Creates a member, which joins the group on the first {@link #poll}. */
   static WriterElection of(String bootstrap, String group, String name) {
     Map<String, Object> settings =
         Map.of(
@@ -95,7 +94,9 @@ final class WriterElection extends AbstractCoordinator {
         new Metadata(100, 1_000, 300_000, log, new ClusterResourceListeners()));
   }
 
-  /** Takes part, for a moment once the group has agreed; says whether this member is elected. */
+  /**
+   * Joins the group if necessary, sends heartbeats, and returns whether this member is the writer.
+   */
   boolean poll() {
     ensureActiveGroup();
     pollHeartbeat(time.milliseconds());

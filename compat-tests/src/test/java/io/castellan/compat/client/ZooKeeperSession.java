@@ -6,13 +6,13 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Opens a session and waits until it stands. */
+/** Opens a ZooKeeper session and waits until it is connected. */
 final class ZooKeeperSession {
   private static final int TIMEOUT_MS = 30_000;
 
   private ZooKeeperSession() {}
 
-  /** A session with {@code connect}, which the caller closes. */
+  /** Returns a connected client, which the caller must close. */
   static ZooKeeper open(String connect) throws IOException, InterruptedException {
     CountDownLatch connected = new CountDownLatch(1);
     ZooKeeper session =
@@ -26,7 +26,7 @@ final class ZooKeeperSession {
             });
     if (!connected.await(TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
       session.close();
-      throw new IOException("no session with " + connect);
+      throw new IOException("Cannot connect to ZooKeeper at " + connect);
     }
     return session;
   }

@@ -33,14 +33,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What administrators are told: four-letter words in the texts of four releases, line by line, and
- * the admin server and {@code mntr} key by key. A metric that stock tells and ours does not has its
- * reason in {@link UntoldMetrics}; the table of all is printed.
+ * Compares monitoring output with four Apache ZooKeeper releases: four-letter words line by line,
+ * and the AdminServer and {@code mntr} key by key. Every metric that only Apache reports needs a
+ * reason in {@link UntoldMetrics}. The full table is printed.
  */
 @ExtendWith(LeakCheck.class)
-@SuppressWarnings("try") // servers and sessions are there for as long as they are open
+@SuppressWarnings("try") // the resources only need to stay open
 class AdministrationTest {
-  /** Words that change nothing but counters, so that both servers may be asked in this order. */
+  /**
+   * Words that change nothing but counters, in an order that gives the same output on both servers.
+   */
   private static final List<String> WORDS =
       List.of(
           "conf", "cons", "dirs", "dump", "gtmk", "hash", "isro", "ruok", "srvr", "stat", "wchc",
@@ -56,7 +58,7 @@ class AdministrationTest {
           "zk_outstanding_requests",
           "zk_server_state");
 
-  /** Those that want credentials, and the one that tells of the JVM's properties. */
+  /** Commands that need credentials or list the JVM's system properties. */
   private static final Set<String> UNCOMPARED =
       Set.of("/commands/snapshot", "/commands/restore", "/commands/system_properties");
 
@@ -66,7 +68,7 @@ class AdministrationTest {
   private static final Pattern JSON_KEY = Pattern.compile("\"([^\"]+)\" : ");
   private static final Pattern MNTR = Pattern.compile("(?m)^(zk_\\w+)\t");
 
-  /** Told by stock only, without a reason; or by ours only. */
+  /** Unexplained differences between the two servers' output. */
   private final List<String> wrong = new ArrayList<>();
 
   @ParameterizedTest
@@ -76,7 +78,7 @@ class AdministrationTest {
     "ZOOKEEPER_3_6_3, 3.9",
     "ZOOKEEPER_3_9_6, 3.9"
   })
-  void tellsWhatStockTells(StockRelease release, String texts) {
+  void monitoringOutputMatchesApache(StockRelease release, String texts) {
     int stockPort = Ports.free();
     int ourPort = Ports.free();
     int stockHttp = Ports.free();
@@ -103,7 +105,8 @@ class AdministrationTest {
             MNTR.matcher(stockMetrics).results().map(key -> key.group(1)).toList(),
             MNTR.matcher(ourMetrics).results().map(key -> key.group(1)).toList());
       }
-      boolean sameTree = release != StockRelease.ZOOKEEPER_3_4_14; // no /zookeeper/config yet
+      // 3.4 has no /zookeeper/config
+      boolean sameTree = release != StockRelease.ZOOKEEPER_3_4_14;
       assertEquals(values(stockMetrics, sameTree), values(ourMetrics, sameTree));
       compare("envi", keys(ask(stockPort, "envi")), keys(ask(ourPort, "envi")));
       for (String word : WORDS) {
@@ -121,14 +124,14 @@ class AdministrationTest {
   private void compare(String where, Set<String> stock, Set<String> ours) {
     stock.stream().filter(each -> !ours.contains(each)).forEach(each -> differ(where, "-", each));
     ours.stream().filter(each -> !stock.contains(each)).forEach(each -> differ(where, "+", each));
-    System.out.printf("%-14s %d of stock's %d%n", where, ours.size(), stock.size());
+    System.out.printf("%-14s %d of Apache's %d%n", where, ours.size(), stock.size());
   }
 
   private void differ(String where, String sign, String what) {
     wrong.add(where + ": " + sign + " " + what);
   }
 
-  /** A newer release may tell more than an older one. */
+  /** Compares metric names. Castellan may report metrics that older releases lack. */
   private void compareMetrics(StockRelease release, List<String> stock, List<String> ours) {
     Map<String, Boolean> told = new TreeMap<>();
     ours.forEach(name -> told.put(UntoldMetrics.metricOf(name), true));
@@ -142,17 +145,17 @@ class AdministrationTest {
       System.out.printf(
           "%-60s %-6s %s%n",
           metric,
-          ofStock.contains(metric) ? "stock" : "",
-          toldByUs ? "ours" : "not ours: " + reason);
+          ofStock.contains(metric) ? "Apache" : "",
+          toldByUs ? "Castellan" : "not in Castellan: " + reason);
       if (ofStock.contains(metric) && !toldByUs && reason == null) {
         differ("mntr", "-", metric);
       } else if (toldByUs && reason != null) {
-        differ("mntr", "+", metric + ", though: " + reason);
+        differ("mntr", "+", metric + ", although listed as unreported: " + reason);
       } else if (!ofStock.contains(metric) && release == StockRelease.ZOOKEEPER_3_9_6) {
         differ("mntr", "+", metric);
       }
     }
-    for (String name : ours) { // the parts of a summary, each of them
+    for (String name : ours) { // check each part of a summary metric
       if (ofStock.contains(UntoldMetrics.metricOf(name)) && !stock.contains(name)) {
         differ("mntr", "+", name);
       }
@@ -173,7 +176,7 @@ class AdministrationTest {
     }
   }
 
-  /** The lines of a text, each form once: without numbers, dates, versions and directories. */
+  /** Returns the distinct lines of a text with numbers, dates, versions and directories masked. */
   private static Set<String> shape(String text) {
     Set<String> lines = new TreeSet<>();
     for (String line : text.split("\n", -1)) {
@@ -187,7 +190,9 @@ class AdministrationTest {
     return lines;
   }
 
-  /** Every line of an answer with the type of its value, and with the value of most texts. */
+  /**
+   * Returns the distinct lines of a JSON response with numbers and server-specific strings masked.
+   */
   private static Set<String> jsonShape(String json) {
     Set<String> lines = new TreeSet<>();
     for (String line : json.split("\n", -1)) {
@@ -196,7 +201,8 @@ class AdministrationTest {
               .replaceAll("\\d+(\\.\\d+)?(E-?\\d+)?", "N")
               .replaceFirst(",$", ""));
     }
-    lines.remove("    \"N\" : [ ]"); // a deadline that nobody has any more, until it is reached
+    // an empty session expiry bucket remains until its deadline
+    lines.remove("    \"N\" : [ ]");
     return lines;
   }
 
@@ -205,11 +211,11 @@ class AdministrationTest {
       "admin.enableServer=true",
       "admin.serverPort=" + httpPort,
       "admin.serverAddress=127.0.0.1",
-      "castellan.4lw.texts=" + texts // which means nothing to stock
+      "castellan.4lw.texts=" + texts // Apache ZooKeeper ignores this key
     };
   }
 
-  /** The same requests to both; the session stays open, with its watches. */
+  /** Sends a fixed set of requests and returns the open session with its watches. */
   private static RawSession load(int port) {
     RawSession session = RawSession.open(port);
     session.ask(
@@ -238,7 +244,7 @@ class AdministrationTest {
     return values;
   }
 
-  /** What stands before the {@code =}. */
+  /** Returns the keys of {@code key=value} lines. */
   private static Set<String> keys(String text) {
     Set<String> keys = new TreeSet<>();
     for (String line : text.split("\n", -1)) {
@@ -256,7 +262,7 @@ class AdministrationTest {
     }
   }
 
-  /** The commands that the server lists and whose keys are its own. */
+  /** Returns the AdminServer commands that the server lists and that can be compared. */
   private List<String> commands(int port) {
     List<String> commands = new ArrayList<>();
     Matcher link = Pattern.compile("href=\"(/commands/\\w+)\"").matcher(get(port, "/commands"));

@@ -15,14 +15,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The audit log says of every operation, done or failed, what stock's says. */
+/** Checks that the audit log matches Apache ZooKeeper's for successful and failed operations. */
 @ExtendWith(LeakCheck.class)
 class AuditTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final String LOGGER = "Slf4jAuditLogger";
   private static final byte[] DATA = Ops.utf8("d");
 
-  /** How many ephemeral nodes go with the session. */
+  /** The number of ephemeral nodes that are deleted when the session closes. */
   private static final long ENDS = 3;
 
   private static final List<Op> OPS =
@@ -70,7 +70,7 @@ class AuditTest {
           Ops.closeSession());
 
   @Test
-  void saysWhatStockSays() {
+  void auditLogMatchesApache() {
     try (Twins twins =
         new Twins(
             "audit",
@@ -79,7 +79,7 @@ class AuditTest {
             List.of())) {
       twins.ask(AuditTest::change);
       Waiting.until(
-          "the ends of the sessions",
+          "the audit lines for the deleted ephemeral nodes",
           LIMIT,
           () ->
               lines(twins.outputs().stock()).stream().filter(AuditTest::isEnd).count() == ENDS
@@ -89,7 +89,7 @@ class AuditTest {
       List<String> stock = lines(twins.outputs().stock());
       List<String> ours = lines(twins.outputs().ours());
       stock.forEach(System.out::println);
-      assertTrue(stock.size() > OPS.size(), "stock's own lines");
+      assertTrue(stock.size() > OPS.size(), "Apache ZooKeeper logged the operations");
       assertEquals(String.join("\n", stock), String.join("\n", ours));
     }
   }
@@ -104,7 +104,10 @@ class AuditTest {
     return line.contains("OnSessionCloseOrExpire");
   }
 
-  /** The audit lines of an output, sessions by the order in which they came, ends in any order. */
+  /**
+   * Extracts the audit lines, masking session IDs and sorting the ephemeral deletions, whose order
+   * is undefined.
+   */
   private static List<String> lines(String output) {
     List<String> lines =
         Arrays.stream(output.split("\n", -1))

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Stock clients prove who they are to ours as to stock 3.9.6, and fail alike. */
+/**
+ * Checks that Apache clients authenticate, and fail to, in the same way on Castellan as on Apache
+ * ZooKeeper 3.9.6.
+ */
 @ExtendWith(LeakCheck.class)
 class AuthTest {
   private static final Workspace WORKSPACE = new Workspace("auth");
@@ -36,7 +39,7 @@ class AuthTest {
   private static final List<String> LINES =
       List.of(
           "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-          // Or 3.9's server leaves DIGEST-MD5 out.
+          // Otherwise the 3.9 server disables DIGEST-MD5.
           "fips-mode=false",
           "superUser.1=super",
           "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");
@@ -88,7 +91,7 @@ class AuthTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_4_14", "ZOOKEEPER_3_9_6"})
-  void provesAndFailsAsWithAStockServer(StockRelease release) {
+  void authenticationResultsMatchApache(StockRelease release) {
     try (ToolRunner client = ToolRunner.withOwnClients(release)) {
       String stock = transcript(client, STOCK_PORT);
       assertTrue(stock.contains("> sasl as Bob\n[SyncConnected, SaslAuthenticated]"), stock);

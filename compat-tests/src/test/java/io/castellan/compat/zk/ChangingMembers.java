@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Servers of an ensemble that is reconfigured, each a stock one or ours. Whoever starts for the
- * first time gets a zoo.cfg with the servers that it is told of; after that its file is its own.
+ * A reconfigurable ensemble of Apache ZooKeeper and Castellan processes. Each server gets a zoo.cfg
+ * on its first start and maintains that file itself afterwards.
  */
 final class ChangingMembers implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(40);
@@ -38,7 +38,7 @@ final class ChangingMembers implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** A server's line as a reconfig has it, {@code server.N=…}. */
+  /** Returns a server's {@code server.N=…} line, as used in a reconfig. */
   String line(int id) {
     return lines.computeIfAbsent(
         id,
@@ -47,7 +47,9 @@ final class ChangingMembers implements AutoCloseable {
                 .formatted(n, Ports.free(), Ports.free(), port(n)));
   }
 
-  /** The line of a server that is to have others on all its ports; {@link #port} is for clients. */
+  /**
+   * Assigns new ports to a server, including its client {@link #port}, and returns its new line.
+   */
   String withOtherPorts(int id) {
     lines.remove(id);
     clientPorts.remove(id);
@@ -63,10 +65,10 @@ final class ChangingMembers implements AutoCloseable {
   }
 
   /**
-   * Starts some at once, since none answers before a quorum of them is up.
+   * Starts several servers concurrently, because none responds before a quorum is up.
    *
-   * @param releases which for each server, by number; null is ours
-   * @param known those that are in the first configuration of each
+   * @param releases the release for each server ID; null for Castellan
+   * @param known the server IDs in each server's initial config
    */
   void start(Map<Integer, @Nullable StockRelease> releases, Integer... known) {
     List.of(known).forEach(this::line);
@@ -129,7 +131,9 @@ final class ChangingMembers implements AutoCloseable {
     }
   }
 
-  /** What a server says it is, empty while it says nothing. */
+  /**
+   * Returns the mode that {@code srvr} reports, or an empty string if the server is not serving.
+   */
   String mode(int id) {
     try {
       return Probe.fourLetterWord(port(id), "srvr")

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a user types into zkCli.sh: every command that issues ask of a standalone server, right and
- * wrong, in the words that the release knows.
+ * Builds a zkCli.sh script that runs every command against a standalone server, with valid and
+ * invalid arguments, in the syntax of a given release.
  */
 final class CliScript {
   private CliScript() {}
 
   /**
-   * The script for a release's shell, below a znode of its own that is named {@code root}.
+   * Returns the script for a release, working under the znode {@code root}.
    *
-   * @param server the address that the shell is told to connect to anew
+   * @param server the address for the {@code connect} commands
    */
   static List<String> of(StockRelease release, String root, String server) {
     List<String> script = new ArrayList<>(COMMON);
@@ -25,7 +25,7 @@ final class CliScript {
     script.addAll(release.isAtLeast(3, 7) ? HARD_QUOTAS : List.of());
     script.addAll(ACCESS);
     script.addAll(WITHOUT_ARGUMENTS);
-    // The first stops at the node that is bob's, and says so.
+    // The first deleteall fails at the node that only bob may access.
     String deleteAll = release.isAtLeast(3, 5) ? "deleteall /app" : "rmr /app";
     script.addAll(List.of(deleteAll, "delete /app/secret", deleteAll, "ls /", "stat /"));
     script.addAll(SHELL);
@@ -34,7 +34,7 @@ final class CliScript {
         .toList();
   }
 
-  /** Words that have not changed since 3.4. */
+  /** Commands whose syntax has not changed since 3.4. */
   private static final List<String> COMMON =
       List.of(
           "ls /",
@@ -123,7 +123,7 @@ final class CliScript {
           "deleteall /app/config2",
           "sync /app");
 
-  /** Access lists; the last commands are another user's who has not said who he is. */
+  /** ACL commands, first unauthenticated and then as a digest user. */
   private static final List<String> ACCESS =
       List.of(
           "create /app/readable x world:anyone:r",
@@ -172,7 +172,7 @@ final class CliScript {
           "listquota /app/limited",
           "ls /zookeeper/quota");
 
-  /** What the server enforces, since it was told to. */
+  /** Hard quotas, which the server enforces when {@code enforceQuota} is set. */
   private static final List<String> HARD_QUOTAS =
       List.of(
           "create /app/fixed x",
@@ -190,7 +190,7 @@ final class CliScript {
           "listquota /app/fixed",
           "delquota /app/fixed");
 
-  /** Every command that a release may have, with nothing behind it: its usage, or "not found". */
+  /** Commands of any release, mostly without arguments, which print their usage or "not found". */
   private static final List<String> WITHOUT_ARGUMENTS =
       List.of(
           "addauth",
@@ -232,7 +232,7 @@ final class CliScript {
           "sync",
           "version");
 
-  /** The shell's own. */
+  /** Commands that the shell handles itself. */
   private static final List<String> SHELL =
       List.of(
           "printwatches",

@@ -9,11 +9,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The digests that servers since 3.6 keep of their trees at every 128th transaction. */
+/** Compares the tree digests that servers since 3.6 record at every 128th transaction. */
 final class Digests {
   private Digests() {}
 
-  /** Whether all servers have a digest of one moment in common, and the same at each such. */
+  /**
+   * Returns whether the servers have a digest for at least one common zxid. Fails if any common
+   * digests differ.
+   */
   static boolean agree(List<Integer> ports) throws IOException {
     List<Map<String, String>> all = new ArrayList<>();
     for (int port : ports) {
@@ -24,7 +27,8 @@ final class Digests {
     for (String zxid : common) {
       List<String> found = all.stream().map(digests -> digests.get(zxid)).toList();
       if (found.stream().distinct().count() > 1) {
-        throw new AssertionError("trees at " + zxid + ": " + found + " (expected: all the same)");
+        throw new AssertionError(
+            "Tree digests differ at zxid " + zxid + ": " + found + " (expected: all the same)");
       }
     }
     return !common.isEmpty();

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A ZooKeeper data directory passes between stock and ours, both ways, with equal trees and stats.
+ * Checks that a data directory moves between Apache ZooKeeper and Castellan in both directions with
+ * identical trees and stats.
  */
 @ExtendWith(LeakCheck.class)
 class DirectoryHandoverTest {
@@ -35,30 +36,30 @@ class DirectoryHandoverTest {
 
   private final int port = Ports.free();
 
-  /** Of all servers of a test. */
+  /** The combined output of all servers in a test. */
   private final StringBuilder output = new StringBuilder();
 
-  /** Each run leaves something behind in the client's JVM, and these are many. */
+  /** Restarts the client JVM, because its many runs each leak some state. */
   @AfterEach
   void endClient() {
     CLIENT.close();
   }
 
   /**
-   * A stock server, and lines of its zoo.cfg and ours that decide what a snapshot looks like: how
-   * it is compressed, and which of the parts at its end it has.
+   * An Apache release with the zoo.cfg lines, used for both servers, that select the snapshot's
+   * compression and trailers.
    */
   record Form(StockRelease release, List<String> lines) {
     private static Form of(StockRelease release, String... lines) {
       List<String> all = new ArrayList<>(List.of("snapCount=500"));
       all.addAll(List.of(lines));
       if (!release.isAtLeast(3, 5)) {
-        all.add("snapshot.trust.empty=true"); // 3.4 takes its first snapshot when it is due
+        all.add("snapshot.trust.empty=true"); // 3.4 writes no snapshot at startup
       }
       return new Form(release, all);
     }
 
-    /** A tree but for what 3.4 does not know, and every later release adds when it starts. */
+    /** For 3.4, removes the nodes that later releases add or change at startup. */
     private String common(String tree) {
       return release.isAtLeast(3, 5)
           ? tree
@@ -95,7 +96,7 @@ class DirectoryHandoverTest {
 
   @ParameterizedTest
   @MethodSource("forms")
-  void opensWhatStockWroteAndHandsItBack(Form form, @TempDir Path directory) {
+  void dataDirRoundTripsBetweenApacheAndCastellan(Form form, @TempDir Path directory) {
     String[] lines = form.lines().toArray(new String[0]);
     Supplier<ServerProcess> stock =
         () -> StockServers.zooKeeper(form.release(), directory, port, lines);
@@ -112,14 +113,16 @@ class DirectoryHandoverTest {
         List.of(), output.toString().lines().filter(DirectoryHandoverTest::tellsOfDamage).toList());
   }
 
-  /** What stock and ours say when a tree is not the one that was written. */
+  /** Matches the digest mismatch log lines of Castellan and Apache ZooKeeper. */
   private static boolean tellsOfDamage(String line) {
-    return line.contains("digest mismatch") || line.contains("Digests are not matching");
+    return line.contains("Digest mismatch")
+        || line.contains("digest mismatch")
+        || line.contains("Digests are not matching");
   }
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#zookeeper")
-  void handsADirectoryOfItsOwnToStock(StockRelease release, @TempDir Path directory) {
+  void apacheOpensDataDirCreatedByCastellan(StockRelease release, @TempDir Path directory) {
     String written =
         fillAndList(
             () -> CastellanProcess.zooKeeper(directory, port, "snapCount=700"),

@@ -28,25 +28,31 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member shows of its ensemble to administrators: a leader and a follower like stock's. */
+/**
+ * Checks that a Castellan leader and follower expose the same MBeans and admin output as Apache
+ * ZooKeeper's.
+ */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class EnsembleBeansTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** How much there is to see at least. */
+  /** The minimum number of attributes, which guards against comparing empty sets. */
   private static final int LEAST = 80;
 
   private static final StockRelease STOCK = StockRelease.ZOOKEEPER_3_9_6;
 
-  /** About parts that stock has alone, as {@link JmxTest} says, and what configures the digest. */
+  /**
+   * Attributes and operations that only Apache ZooKeeper has (see {@link JmxTest}), including the
+   * digest switch.
+   */
   private static final Pattern STOCK_ONLY =
       Pattern.compile(
           ".*/(FlushDelay|MaxWriteQueuePollTime|MaxBatchSize|LargeRequest\\w+|CommitProc\\w+"
               + "|RequestThrottleStallTime|resetNonMTLSConnCount\\(\\)|disableDigest\\(\\)"
               + "|Tick)");
 
-  /** By mode. */
+  /** The collected output, keyed by server mode. */
   private record Shown(
       Map<String, Set<String>> beans,
       Map<String, Set<String>> summaries,
@@ -61,7 +67,8 @@ class EnsembleBeansTest {
   }
 
   @Test
-  void isWhatStockShows(@TempDir Path stockLeads, @TempDir Path oursLeads) throws Exception {
+  void leaderAndFollowerMBeansMatchApache(@TempDir Path stockLeads, @TempDir Path oursLeads)
+      throws Exception {
     Shown stock = new Shown();
     Shown ours = new Shown();
     look(stockLeads, 2, stock, ours);
@@ -76,7 +83,9 @@ class EnsembleBeansTest {
   }
 
   /**
-   * @param ofStock the number of stock's server; 2 leads
+   * Collects the output of a mixed ensemble in which server 2 leads.
+   *
+   * @param ofStock the ID of the Apache server
    */
   private static void look(Path directory, int ofStock, Shown stock, Shown ours) throws Exception {
     try (Members members =
@@ -94,7 +103,7 @@ class EnsembleBeansTest {
         try (JmxView view = JmxView.of(members.server(id).pid(), "org.apache.ZooKeeperService:*")) {
           String last = mode.equals("leader") ? "Learner_Connections" : "name1=replica." + id + "/";
           Waiting.until(
-              "beans of the ensemble",
+              "the quorum MBeans to be registered",
               LIMIT,
               () -> view.told().keySet().stream().anyMatch(key -> key.contains(last)));
           shown.beans.put(mode, names(view));
@@ -105,7 +114,7 @@ class EnsembleBeansTest {
     }
   }
 
-  /** What the admin server answers about the ensemble, but for numbers. */
+  /** Returns the AdminServer's responses about the ensemble, with numbers masked. */
   private static String commands(int port) throws IOException {
     StringBuilder all = new StringBuilder();
     for (String command : List.of("leader", "voting_view", "observers", "zabstate")) {
@@ -117,7 +126,7 @@ class EnsembleBeansTest {
     return all.toString().replaceAll("-?(0x\\p{XDigit}+|\\d+)", "N");
   }
 
-  /** Without what differs from server to server. */
+  /** Returns the MBean attribute names and types, without server-specific parts. */
   private static Set<String> names(JmxView view) throws Exception {
     return view.told().entrySet().stream()
         .map(told -> told.getKey() + " " + told.getValue().split(" ", 2)[0])
@@ -127,7 +136,7 @@ class EnsembleBeansTest {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The names of the lines, and all of the last one. */
+  /** Returns the labels of the {@code srvr} lines, and the proposal size line in full. */
   private static Set<String> summary(int port) throws IOException {
     return Probe.fourLetterWord(port, "srvr")
         .lines()

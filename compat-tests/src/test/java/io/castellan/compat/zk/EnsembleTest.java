@@ -26,13 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Ensembles of three processes: of ours alone, and of ours and stock servers. */
+/** Tests ensembles of three processes, both Castellan only and mixed with Apache ZooKeeper. */
 @ExtendWith(LeakCheck.class)
 class EnsembleTest {
   private static final int WRITES = 20;
 
   @Test
-  void threeOfOursGoOnWithoutTheirLeader(@TempDir Path directory) {
+  void ensembleKeepsServingAfterLeaderIsKilled(@TempDir Path directory) {
     try (Members members = new Members(directory);
         ToolRunner shell = new ToolRunner(StockRelease.ZOOKEEPER_3_9_6)) {
       members.startOurs(1, 2);
@@ -55,9 +55,9 @@ class EnsembleTest {
     }
   }
 
-  /** A stock client in a process of its own keeps its session, its ephemeral node and its watch. */
+  /** An Apache client in a separate process keeps its session, its ephemeral node and its watch. */
   @Test
-  void aClientCarriesOnWhenTheLeaderIsKilled(@TempDir Path directory) throws Exception {
+  void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
     try (Members members = new Members(directory);
         ToolRunner clients = ToolRunner.withOwnClients(StockRelease.ZOOKEEPER_3_9_6);
         ToolRunner shell = new ToolRunner(StockRelease.ZOOKEEPER_3_9_6)) {
@@ -72,7 +72,7 @@ class EnsembleTest {
               () -> clients.run(KeepSession.class.getName(), List.of(connect), List.of(), false));
       int other = leader == 1 ? 3 : 1;
       Waiting.until(
-          "the client's nodes",
+          "the client to create its znodes",
           Duration.ofSeconds(60),
           () -> members.tree(other).contains("ready") || client.isDone());
       members.kill(leader);
@@ -88,16 +88,16 @@ class EnsembleTest {
         : Stream.of(StockRelease.ZOOKEEPER_3_6_3, StockRelease.ZOOKEEPER_3_9_6);
   }
 
-  /** Ours follows a stock server, takes its place, and has it for a follower. */
+  /** Castellan follows an Apache leader, replaces it, and then leads it as a follower. */
   @ParameterizedTest
-  @MethodSource("stock")
-  void oursAndStockLeadAndFollowOneAnother(StockRelease release, @TempDir Path directory) {
+  @MethodSource("apacheReleases")
+  void castellanAndApacheLeadAndFollowEachOther(StockRelease release, @TempDir Path directory) {
     try (Members members = new Members(directory)) {
       Map<Integer, @Nullable StockRelease> first = new HashMap<>();
       first.put(1, null);
       first.put(2, release);
       members.start(first);
-      members.awaitLeader(2); // a stock one leads
+      members.awaitLeader(2); // Apache ZooKeeper leads
       members.startOurs(3);
       members.awaitLeader(2);
       for (int id = 1; id <= Members.COUNT; id++) {
@@ -105,7 +105,7 @@ class EnsembleTest {
       }
       allHaveTheSame(members);
       members.kill(2);
-      members.awaitLeader(3); // ours leads
+      members.awaitLeader(3); // Castellan leads
       members.write(1, "/ours-leads-", WRITES);
       members.start(Map.of(2, release));
       members.awaitLeader(3);
@@ -113,7 +113,7 @@ class EnsembleTest {
         members.write(id, "/stock-follows-" + id + "-", WRITES);
       }
       allHaveTheSame(members);
-      members.kill(1); // the stock one must vote, and acknowledge, or nothing goes on
+      members.kill(1); // the quorum now depends on the Apache server's ACKs
       members.write(3, "/two-are-left-", WRITES);
       members.startOurs(1);
       members.awaitLeader(3);

@@ -23,10 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Files that cannot grow any more: the operating system lets the server write so many bytes to each
- * and no further, from one moment on.
- */
+/** Simulates a full disk by limiting the file size of a running server. */
 @ExtendWith(LeakCheck.class)
 class FullDiskTest {
   private static final String ROOT = "/load";
@@ -35,7 +32,7 @@ class FullDiskTest {
   private static final int PROGRESS = 100;
 
   @Test
-  void aLogThatCannotGrowEndsTheServerWithALineAndLosesNothing(@TempDir Path directory) {
+  void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) {
     int port = Ports.free();
     Set<String> acknowledged;
     try (ServerProcess server = CastellanProcess.zooKeeper(directory, port, "preAllocSize=64")) {
@@ -51,7 +48,7 @@ class FullDiskTest {
   }
 
   @Test
-  void aSnapshotThatCannotBeWrittenIsToldOfAndHarmsNobody(@TempDir Path directory) {
+  void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) {
     int port = Ports.free();
     Set<String> acknowledged;
     try (ServerProcess server =
@@ -60,16 +57,16 @@ class FullDiskTest {
       acknowledged = createUntilItEnds(server, port, 3000);
       server.awaitExit();
       String output = server.output();
-      assertTrue(output.contains("snapshot failed zxid=0x"), output);
+      assertTrue(output.contains("Failed to write a snapshot"), output);
       assertTrue(!output.contains("castellan ends"), output);
     }
     assertTrue(acknowledged.size() >= 3000, () -> acknowledged.size() + " acknowledged");
     assertEquals(Set.of(), lost(directory, port, acknowledged));
   }
 
-  /** It ends as one alone does; the others are told nothing, and have another leader. */
+  /** The leader exits as a standalone server does, and the other servers elect a new one. */
   @Test
-  void aLeaderThatCannotLogLeavesAndTheOthersGoOn(@TempDir Path directory) {
+  void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
     try (Members members = new Members(directory, 3, 0, "preAllocSize=16")) {
       members.startOurs(1, 2, 3);
       int leader = members.awaitLeader();
@@ -77,7 +74,7 @@ class FullDiskTest {
         limitFiles(members.server(leader), 40_000);
         assertEquals(1, members.server(leader).awaitExit());
         load.awaitProgress(PROGRESS);
-        members.startOurs(leader); // there is room again
+        members.startOurs(leader); // the new process has no file size limit
         members.awaitLeader();
         load.awaitProgress(PROGRESS);
         load.end();
@@ -87,7 +84,7 @@ class FullDiskTest {
     }
   }
 
-  /** What a full disk does to every file: a write beyond so many bytes fails. */
+  /** Makes writes beyond the given file size fail, as on a full disk. */
   private static void limitFiles(ServerProcess server, int bytes) {
     try {
       Process limit =
@@ -97,7 +94,7 @@ class FullDiskTest {
               .start();
       assertEquals(0, limit.waitFor(), "prlimit");
     } catch (IOException e) {
-      assumeTrue(false, "no prlimit here (Debian: util-linux)");
+      assumeTrue(false, "prlimit is not installed (Debian package util-linux)");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

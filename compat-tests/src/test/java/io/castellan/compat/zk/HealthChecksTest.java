@@ -90,7 +90,7 @@ class HealthChecksTest {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
-  void aLeaderThatLosesItsQuorumReportsThatItIsNotServing() throws Exception {
+  void leaderWithoutQuorumReportsNotServing() throws Exception {
     try (Workspace workspace = new Workspace("health");
         Members members = new Members(workspace.directory("ensemble"), 2, 0, CONFIG)) {
       Map<Integer, @Nullable StockRelease> castellans = new HashMap<>();
@@ -116,7 +116,7 @@ class HealthChecksTest {
   }
 
   @Test
-  void everyStateIsReportedAsByApache() throws Exception {
+  void healthOutputMatchesApacheInEveryState() throws Exception {
     Assumptions.assumeTrue(Matrix.isFull());
     Map<String, String> apache = observe(StockRelease.ZOOKEEPER_3_9_6);
     Map<String, String> castellan = observe(null);

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients of an ensemble whose servers are killed, cut off from each other, and held still: writes
- * are linearizable, and no session ever sees the past.
+ * Runs clients against an ensemble whose servers are killed, partitioned and paused. Writes must be
+ * linearizable, and no session may see its state go backwards.
  */
 @ExtendWith(LeakCheck.class)
 class HistoriesTest {
@@ -27,7 +27,7 @@ class HistoriesTest {
 
   private final Random random = new Random();
 
-  /** What befalls the ensemble; its clients write on during most of it, and after each. */
+  /** The injected faults. Clients keep writing during most of them and after each one. */
   private enum Fault {
     LEADER_CUT_OFF,
     LEADER_HELD_STILL,
@@ -36,7 +36,7 @@ class HistoriesTest {
   }
 
   @Test
-  void areThoseOfOneServerWhateverHappensToThree(@TempDir Path directory) {
+  void writesAreLinearizableUnderKillsPartitionsAndPauses(@TempDir Path directory) {
     long untilNanos = System.nanoTime() + FULL.toNanos();
     try (PartitionedEnsemble ensemble = new PartitionedEnsemble(directory, SERVERS)) {
       ensemble.startAll();
@@ -62,14 +62,14 @@ class HistoriesTest {
     int leader = ensemble.leaders().get(0);
     switch (fault) {
       case LEADER_CUT_OFF -> {
-        // It goes on for a while, and so do its clients; what it answers them must be true.
+        // The isolated leader keeps serving for a while, and its responses must still be correct.
         ensemble.isolate(List.of(leader));
         load.awaitProgress(PROGRESS);
         ensemble.mendAll();
       }
       case LEADER_HELD_STILL -> {
-        // Beyond syncLimit, for nobody else acknowledges anything before that. Then it goes on as
-        // the leader that it was, with what it had read and not answered.
+        // Progress resumes only after syncLimit. The old leader then wakes up still believing that
+        // it leads, with requests that it has read but not answered.
         ensemble.pause(leader);
         load.awaitProgress(PROGRESS);
         ensemble.resume(leader);

@@ -20,23 +20,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What a JMX client that attaches to the process finds: stock's names, attributes, types and
- * values, after the same requests.
+ * Checks that a JMX client sees the same MBean names, attributes, types and values as on Apache
+ * ZooKeeper after the same requests.
  */
 @ExtendWith(LeakCheck.class)
 class JmxTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final String BEANS = "org.apache.ZooKeeperService:*";
 
-  /** Attributes that stock has alone, and why. */
+  /** The attributes that only Apache ZooKeeper has, with the reason. */
   private static final Map<String, String> STOCK_ONLY =
       Map.ofEntries(
-          Map.entry("CommitProcMaxReadBatchSize", "there is no commit processor"),
-          Map.entry("CommitProcMaxCommitBatchSize", "the same"),
-          Map.entry(
-              "RequestThrottleStallTime", "a throttled request waits for its turn, unpolled"));
+          Map.entry("CommitProcMaxReadBatchSize", "Castellan has no commit processor"),
+          Map.entry("CommitProcMaxCommitBatchSize", "Castellan has no commit processor"),
+          Map.entry("RequestThrottleStallTime", "throttled requests are queued, not polled"));
 
-  /** Attributes that are the process's own, or of a moment. */
+  /** Attributes whose values depend on the process or on timing. */
   private static final Set<String> OWN_VALUE =
       Set.of(
           "Version",
@@ -54,23 +53,23 @@ class JmxTest {
           "MaxLatency",
           "MinLatency",
           "LastLatency",
-          // Stock counts the connection that asked its readiness at another moment.
+          // Apache ZooKeeper counts the readiness probe's connection at a different time.
           "PacketsReceived",
           "PacketsSent",
           "NumAliveConnections",
-          // Answers are cached by stock.
+          // Only Apache ZooKeeper caches responses.
           "ResponseCachingEnabled");
 
   @Test
-  @SuppressWarnings("try") // the sessions are held for what the beans tell of them
-  void tellsWhatStockTells() throws IOException, JMException {
+  @SuppressWarnings("try") // the sessions stay open so that the MBeans report them
+  void mbeansMatchApache() throws IOException, JMException {
     try (Twins twins = new Twins("jmx")) {
       Twins.Both<RawSession> sessions = twins.ask(JmxTest::load);
       try (RawSession stockSession = sessions.stock();
           RawSession ourSession = sessions.ours();
           JmxView stock = JmxView.of(twins.pids().stock(), BEANS);
           JmxView ours = JmxView.of(twins.pids().ours(), BEANS)) {
-        Waiting.until("beans of ours", LIMIT, () -> ours.told().size() > 60);
+        Waiting.until("Castellan's MBeans to be registered", LIMIT, () -> ours.told().size() > 60);
         assertAlike(stock.told(), ours.told());
         assertEquals(
             stock.invoke("InMemoryDataTree", "approximateDataSize"),
@@ -79,7 +78,7 @@ class JmxTest {
         ours.invoke("name1=Connections", "terminateSession");
         assertTrue(ourSession.awaitClose());
         Waiting.until(
-            "the session's end in the beans",
+            "the connection MBean to be unregistered",
             LIMIT,
             () ->
                 ours.told().keySet().stream().noneMatch(key -> key.contains("name1=Connections")));
@@ -97,18 +96,18 @@ class JmxTest {
         (key, told) -> {
           String name = key.substring(key.lastIndexOf('/') + 1);
           String mine = beside.remove(key);
-          System.out.printf("%-100s stock %-40s ours %s%n", key, told, mine);
+          System.out.printf("%-100s Apache %-40s Castellan %s%n", key, told, mine);
           if (STOCK_ONLY.containsKey(name)) {
             assertEquals(null, mine, key);
           } else if (mine == null || !comparable(name, mine).equals(comparable(name, told))) {
-            differences.add(key + ": stock " + told + ", ours " + mine);
+            differences.add(key + ": Apache " + told + ", Castellan " + mine);
           }
         });
     assertEquals(List.of(), differences);
-    assertEquals(Map.of(), beside, "told by ours only");
+    assertEquals(Map.of(), beside, "attributes that only Castellan has");
   }
 
-  /** The type alone where values cannot be the same. */
+  /** Returns only the type for attributes whose values cannot match. */
   private static String comparable(String name, String told) {
     return OWN_VALUE.contains(name) ? told.split(" ", 2)[0] : told;
   }

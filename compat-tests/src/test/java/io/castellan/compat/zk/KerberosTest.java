@@ -29,14 +29,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A stock client with a keytab proves by GSSAPI who it is, to ours as to stock 3.9.6, and goes by
- * the same name: KDC, tickets and all.
+ * Checks, with a real KDC, that an Apache client authenticates with GSSAPI and gets the same
+ * principal name on Castellan as on Apache ZooKeeper 3.9.6.
  */
 @ExtendWith(LeakCheck.class)
 class KerberosTest {
   private static final String SERVER = "zookeeper/zk1.castellan.example";
 
-  /** The sections of the JAAS file and the principals that log in there. */
+  /** The principal of each JAAS section. */
   private static final Map<String, String> LOGINS =
       new TreeMap<>(
           Map.of("Server", SERVER, "Alice", "alice", "Worker", "worker/host7.castellan.example"));
@@ -68,14 +68,14 @@ class KerberosTest {
   }
 
   @Test
-  void aPrincipalGoesByAllOfItsName() throws IOException {
+  void usesFullPrincipalNameByDefault() throws IOException {
     String ours = sameAsStock();
     assertTrue(ours.contains("31 sasl alice@" + Kdc.REALM + ";"), ours);
     assertTrue(ours.contains("31 sasl worker/host7.castellan.example@" + Kdc.REALM + ";"), ours);
   }
 
   @Test
-  void hostAndRealmAreRemovedWhereItIsAskedFor() throws IOException {
+  void removesHostAndRealmWhenConfigured() throws IOException {
     String ours =
         sameAsStock(
             "kerberos.removeHostFromPrincipal=true", "kerberos.removeRealmFromPrincipal=true");
@@ -84,7 +84,7 @@ class KerberosTest {
   }
 
   @Test
-  void rulesGiveOtherNames() throws IOException {
+  void appliesAuthToLocalRules() throws IOException {
     String ours =
         sameAsStock(
             "kerberos.removeRealmFromPrincipal=true",

@@ -23,16 +23,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** kill -9 in the middle of creates, again and again on one directory. */
+/** Repeatedly sends SIGKILL to a server during creates, reusing one data directory. */
 @ExtendWith(LeakCheck.class)
 class KilledServerTest {
   private static final int ROUNDS = Matrix.isFull() ? 50 : 2;
 
-  /** Far more than it takes, also where many other tests run at the same time. */
+  /** Generous, to allow for many tests running in parallel. */
   private static final Duration RESTART_LIMIT = Duration.ofSeconds(40);
 
   @Test
-  void keepsEveryAcknowledgedCreate(@TempDir Path directory) {
+  void keepsEveryAcknowledgedCreateAfterKill(@TempDir Path directory) {
     int port = Ports.free();
     List<String> roots = new ArrayList<>();
     Set<String> acknowledged = new HashSet<>();
@@ -43,7 +43,7 @@ class KilledServerTest {
       acknowledged.addAll(ofRound);
       assertEquals(Set.of(), lost(directory, port, ofRound, List.of(root)), "round " + round);
     }
-    assertEquals(Set.of(), lost(directory, port, acknowledged, roots), "after all of them");
+    assertEquals(Set.of(), lost(directory, port, acknowledged, roots), "after all rounds");
   }
 
   private static Set<String> createUntilKilled(

@@ -29,7 +29,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of an ensemble, each a stock one or ours, and changing between the two. */
+/**
+ * An ensemble of server processes, each of which can be started as Apache ZooKeeper or as
+ * Castellan.
+ */
 public final class Members implements AutoCloseable {
   static final int COUNT = 3;
   private static final Duration LIMIT = Duration.ofSeconds(40);
@@ -44,20 +47,20 @@ public final class Members implements AutoCloseable {
   private final List<Integer> adminPorts = new ArrayList<>();
   private final int voters;
 
-  /** By these, and only these, a server's learners reach it. */
+  /** The proxies through which all learners reach each server's quorum port. */
   private final List<Wire> wires = new ArrayList<>();
 
   private final Map<Integer, ServerProcess> running = new HashMap<>();
 
-  /** Three that vote. */
+  /** Creates an ensemble of three voters. */
   public Members(Path directory) {
     this(directory, COUNT, 0);
   }
 
   /**
-   * Some that vote, and after them some that observe.
+   * Creates an ensemble in which the voters have the lowest IDs.
    *
-   * @param further lines of each one's zoo.cfg
+   * @param further additional zoo.cfg lines for every server
    */
   Members(Path directory, int voters, int observers, String... further) {
     this.directory = directory;
@@ -73,12 +76,15 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** Further lines for the configuration of those that start from now on, instead of the last. */
+  /**
+   * Sets additional zoo.cfg lines for servers started from now on, replacing those of the previous
+   * call.
+   */
   void configure(List<String> further) {
     own = List.copyOf(further);
   }
 
-  /** A JAAS file, and options of the JVM that it needs, for those that start from now on. */
+  /** Sets the JAAS file and related JVM options for servers started from now on. */
   void logInBy(Path jaas, String... options) {
     jvm = new ArrayList<>(Jvm.LIGHT);
     jvm.addAll(List.of(options));
@@ -98,7 +104,7 @@ public final class Members implements AutoCloseable {
     return adminPorts.get(id - 1);
   }
 
-  /** By which clients reach them, in their order. */
+  /** Returns the client ports in server ID order. */
   public List<Integer> ports() {
     return List.copyOf(clientPorts);
   }
@@ -113,20 +119,20 @@ public final class Members implements AutoCloseable {
         + (id > voters ? ":observer" : "");
   }
 
-  /** What a server's learners reach it by. */
+  /** Returns the proxy in front of a server's quorum port. */
   Wire wire(int id) {
     return wires.get(id - 1);
   }
 
-  /** A server that runs. */
+  /** Returns the process of a running server. */
   public ServerProcess server(int id) {
     return Objects.requireNonNull(running.get(id), () -> "server " + id);
   }
 
   /**
-   * Starts some at once, since none answers before a quorum of them is up.
+   * Starts several servers concurrently, because none responds before a quorum is up.
    *
-   * @param releases which for each server, by number; null is ours
+   * @param releases the release for each server ID; null for Castellan
    */
   public void start(Map<Integer, @Nullable StockRelease> releases) {
     Map<Integer, CompletableFuture<ServerProcess>> starting = new HashMap<>();
@@ -136,7 +142,7 @@ public final class Members implements AutoCloseable {
     starting.forEach((id, server) -> running.put(id, server.join()));
   }
 
-  /** Starts one; {@code release} null is ours. */
+  /** Starts one server. A null release means Castellan. */
   void start(int id, @Nullable StockRelease release) {
     running.put(id, started(id, release));
   }
@@ -160,16 +166,17 @@ public final class Members implements AutoCloseable {
     List<String> config = new ArrayList<>(lines);
     ids().forEach(other -> config.add(line(id, other)));
     if (id > voters) {
-      config.add("peerType=observer"); // which 3.4 does not see from the server's line
+      config.add("peerType=observer"); // 3.4 does not infer this from the server line
     }
-    config.add("admin.serverPort=" + adminPort(id)); // if it is to have one
+    // used only if the AdminServer is enabled
+    config.add("admin.serverPort=" + adminPort(id));
     config.addAll(own);
     return release == null
         ? CastellanProcess.zooKeeper(place, port(id), config, jvm)
         : StockServers.zooKeeper(release, place, port(id), config, jvm);
   }
 
-  /** The directory of a server; there is one for somebody else under the number 0. */
+  /** Returns a server's directory. ID 0 is a spare directory for other processes. */
   Path place(int id) {
     try {
       return Files.createDirectories(directory.resolve("server" + id));
@@ -178,12 +185,12 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** The transaction logs of a server. */
+  /** Returns the directory with a server's transaction logs. */
   Path logs(int id) {
     return place(id).resolve("data").resolve("version-2");
   }
 
-  /** Takes a server that is down all that it had, but for its number. */
+  /** Deletes all data of a stopped server except its myid. */
   void forget(int id) {
     try {
       Workspace.delete(logs(id));
@@ -192,18 +199,18 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** The numbers of all. */
+  /** Returns all server IDs. */
   public List<Integer> ids() {
     return IntStream.rangeClosed(1, clientPorts.size()).boxed().toList();
   }
 
-  /** Has a server end as an init script would. */
+  /** Stops a server gracefully, as an init script would. */
   public void stop(int id) {
     server(id).stop();
     running.remove(id);
   }
 
-  /** Kills a server, if it runs. */
+  /** Kills a server if it is running. */
   public void kill(int id) {
     ServerProcess server = running.remove(id);
     if (server != null) {
@@ -211,7 +218,9 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** What a server says it is, empty while it says nothing. */
+  /**
+   * Returns the mode that {@code srvr} reports, or an empty string if the server is not serving.
+   */
   String mode(int id) {
     try {
       return Probe.fourLetterWord(port(id), "srvr")
@@ -225,14 +234,14 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** A number that {@code mntr} tells. */
+  /** Returns a numeric metric from {@code mntr}. */
   long metric(int id, String name) throws IOException {
     return Probe.fourLetterWord(port(id), "mntr")
         .lines()
         .filter(line -> line.startsWith(name + "\t"))
         .mapToLong(line -> Long.parseLong(line.substring(name.length() + 1)))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("server " + id + " does not tell " + name));
+        .orElseThrow(() -> new IllegalStateException("server " + id + " does not report " + name));
   }
 
   void awaitLeader(int id) {
@@ -245,9 +254,12 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** Waits until one leads and all others are with it, and says which. */
+  /** Waits until one server leads and all others follow or observe, and returns the leader's ID. */
   public int awaitLeader() {
-    Waiting.until("a leader", LIMIT, () -> running.keySet().stream().anyMatch(id -> isLeader(id)));
+    Waiting.until(
+        "a leader to be elected",
+        LIMIT,
+        () -> running.keySet().stream().anyMatch(id -> isLeader(id)));
     int leader = running.keySet().stream().filter(this::isLeader).findFirst().orElseThrow();
     awaitLeader(leader);
     return leader;
@@ -257,7 +269,7 @@ public final class Members implements AutoCloseable {
     return mode(id).equals("leader");
   }
 
-  /** Writes nodes through a server, each once it has answered for the one before. */
+  /** Creates znodes sequentially through one server. */
   void write(int id, String prefix, int count) {
     try (RawSession session = RawSession.open(port(id))) {
       for (int i = 0; i < count; i++) {
@@ -270,7 +282,7 @@ public final class Members implements AutoCloseable {
     }
   }
 
-  /** Whether a text, of a transaction perhaps, stands in the newest log of a server. */
+  /** Returns whether a server's newest transaction log contains the text. */
   boolean hasLogged(int id, String text) throws IOException {
     try (Stream<Path> files = Files.list(logs(id))) {
       Path newest =
@@ -286,7 +298,7 @@ public final class Members implements AutoCloseable {
     return Long.parseLong(String.valueOf(log.getFileName()).substring("log.".length()), 16);
   }
 
-  /** All nodes as a server has them, once it has caught up. */
+  /** Returns the root's children on one server after a sync. */
   String tree(int id) {
     try (RawSession session = RawSession.open(port(id))) {
       session.ask(Ops.sync("/"));

@@ -34,8 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Ours and stock servers in one ensemble, under load, while each role dies in turn: nothing that
- * was acknowledged is lost, no session sees the past, and in the end all have the same tree.
+ * Runs Castellan and Apache ZooKeeper in one ensemble under load while each role is killed in turn.
+ * No acknowledged write may be lost, no session may see its state go backwards, and all trees must
+ * end up equal.
  */
 @ExtendWith(LeakCheck.class)
 class MixedEnsembleTest {
@@ -44,10 +45,12 @@ class MixedEnsembleTest {
   private static final int PAUSE_MICROS = 500;
   private static final int MARSHALLING_ERROR = -5;
 
-  /** An old session may expire in between, and be the reason for another way. */
+  /** A round may not produce a TRUNC, for example if an old session expires in between. */
   private static final int MOST_ROUNDS = 6;
 
-  /** More than a leader remembers, so that its log on disk is asked. */
+  /**
+   * More writes than the committed log holds, so that the leader syncs from its transaction log.
+   */
   private static final int MORE_THAN_REMEMBERED = 800;
 
   private static final ToolRunner CLIENT = ToolRunner.withOwnClients(StockRelease.ZOOKEEPER_3_6_3);
@@ -65,32 +68,33 @@ class MixedEnsembleTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void oursLeadsStockServersAndFollowsThem(StockRelease release, @TempDir Path directory)
+  void mixedEnsembleLosesNoWriteWhileEachRoleIsKilled(StockRelease release, @TempDir Path directory)
       throws IOException {
     try (Members members = new Members(directory, 3, 1, "preAllocSize=1024")) {
       members.start(of(1, null, 2, release));
-      members.awaitLeader(2); // a stock one leads
+      members.awaitLeader(2); // Apache ZooKeeper leads
       members.start(of(3, null, 4, null));
       members.awaitLeader(2);
       try (Workload load = new Workload(members.ports(), CLIENTS, PAUSE_MICROS)) {
         load.awaitProgress(50);
-        restart(members, load, 1, null, 50); // ours follows
-        restart(members, load, 4, null, MORE_THAN_REMEMBERED); // ours observes
+        restart(members, load, 1, null, 50); // Castellan follows
+        restart(members, load, 4, null, MORE_THAN_REMEMBERED); // Castellan observes
         members.kill(2);
-        int leader = members.awaitLeader(); // whichever of ours has the longer log
+        int leader = members.awaitLeader(); // the Castellan server with the longer log
         load.awaitProgress(50);
         members.start(2, release);
         members.awaitLeader(leader);
-        restart(members, load, 2, release, MORE_THAN_REMEMBERED); // stock follows
+        // Apache ZooKeeper follows
+        restart(members, load, 2, release, MORE_THAN_REMEMBERED);
         nonsenseIsItsClientsFault(members.port(2));
         long diffs = members.metric(leader, "zk_diff_count");
         long snapshots = members.metric(leader, "zk_snap_count");
         members.kill(4);
         load.awaitProgress(50);
         members.forget(4);
-        members.start(4, release); // stock observes, and has nothing
+        members.start(4, release); // Apache ZooKeeper observes, starting with no data
         members.awaitLeader(leader);
-        assertTrue(diffs >= 2, diffs + " learners were sent what they lacked");
+        assertTrue(diffs >= 2, diffs + " DIFF syncs, too few");
         assertTrue(members.metric(leader, "zk_snap_count") > snapshots);
         load.awaitProgress(50);
         load.end();
@@ -99,12 +103,17 @@ class MixedEnsembleTest {
       }
       allHaveTheSameTree(members, release);
       if (release.isAtLeast(3, 6)) {
-        Waiting.until("a digest of all", LIMIT, () -> Digests.agree(members.ports()));
+        Waiting.until(
+            "a digest at a zxid common to all servers",
+            LIMIT,
+            () -> Digests.agree(members.ports()));
       }
       oneTakesBackWhatTheOthersDoNotHave(members, release);
       allHaveTheSameTree(members, release);
       for (int id : List.of(1, 3)) {
-        assertFalse(has(members, id, "tree is not the leader's"), "digests of stock and ours");
+        assertFalse(
+            has(members, id, "Digest mismatch with the leader"),
+            "Castellan's digests must match Apache ZooKeeper's");
       }
     }
   }
@@ -118,7 +127,8 @@ class MixedEnsembleTest {
   }
 
   /**
-   * A stock follower passes on what it has not read, and would lose all clients with its leader.
+   * An Apache follower forwards requests without parsing them. If the leader dropped it for a
+   * malformed one, all its clients would be disconnected.
    */
   private static void nonsenseIsItsClientsFault(int port) {
     try (RawSession session = RawSession.open(port)) {
@@ -133,8 +143,8 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Leaders that are cut off log a write, and die; the others go on without it, and tell them so
-   * when they come back: stock tells ours, and ours tells stock.
+   * Has an isolated leader log a write and die, so that it gets a TRUNC when it rejoins. Repeats
+   * until each implementation has truncated the other.
    */
   private static void oneTakesBackWhatTheOthersDoNotHave(Members members, StockRelease release)
       throws IOException {
@@ -147,10 +157,11 @@ class MixedEnsembleTest {
       members.start(leader, leader == 2 ? release : null);
       members.awaitLeader(next);
       assertFalse(members.tree(leader).contains("in-vain"));
-      oursWasTold |= next == 2 && has(members, leader, "history is cut after");
-      stockWasTold |= leader == 2 && has(members, next, "is told to go back");
+      oursWasTold |= next == 2 && has(members, leader, "Truncating the transaction log on TRUNC");
+      stockWasTold |= leader == 2 && has(members, next, "Sending TRUNC to ");
       assertTrue(
-          round < MOST_ROUNDS, "told to go back: ours " + oursWasTold + ", stock " + stockWasTold);
+          round < MOST_ROUNDS,
+          "TRUNC received by Castellan: " + oursWasTold + ", by Apache: " + stockWasTold);
     }
   }
 
@@ -193,12 +204,12 @@ class MixedEnsembleTest {
     return servers;
   }
 
-  /** By a dump of all that clients can see. */
+  /** Compares the client-visible contents of all servers. */
   private static void allHaveTheSameTree(Members members, StockRelease release) {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
       int port = members.port(id);
-      members.tree(id); // after a sync
+      members.tree(id); // syncs the server with the leader
       ToolRun run =
           CLIENT.run(
               ListZnodes.class.getName(), List.of("127.0.0.1:" + port, "/"), List.of(), false);
@@ -209,8 +220,8 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Without the node of the configuration, which each server makes by itself at its own time, and
-   * which 3.4 does not know; it is a child less there.
+   * Removes the config znode, which each server creates at its own time. For 3.4, which lacks it,
+   * also removes its parent.
    */
   private static String common(String dump, StockRelease release) {
     return dump.lines()

@@ -67,7 +67,7 @@ class NullFieldsTest {
   }
 
   @Test
-  void writeRequests() {
+  void writeRequestsWithNullFieldsMatchApache() {
     assertSameLines(writes.stock(), writes.ours());
     assertTrue(
         writes.ours().stream()
@@ -75,7 +75,7 @@ class NullFieldsTest {
   }
 
   @Test
-  void otherRequests() {
+  void otherRequestsWithNullFieldsMatchApache() {
     Twins.Both<List<String>> both = twins.ask(port -> run(port, NullCases.others()));
     assertSameLines(both.stock(), both.ours());
   }
@@ -93,7 +93,7 @@ class NullFieldsTest {
   }
 
   @Test
-  void aWatchOnANullPathIsListedAsNull() {
+  void watchOnNullPathIsListedAsNull() {
     twins.assertAlike(
         port -> {
           try (RawSession session = RawSession.open(port)) {
@@ -106,7 +106,7 @@ class NullFieldsTest {
   }
 
   @Test
-  void connectRequestWithNullPassword() {
+  void connectRequestWithNullPasswordMatchesApache() {
     twins.assertAlike(
         port -> {
           try (RawSession existing = RawSession.open(port)) {
@@ -116,7 +116,7 @@ class NullFieldsTest {
   }
 
   @Test
-  void unusualCredentialsAndAclIds() {
+  void unusualCredentialsAndAclIdsMatchApache() {
     List<List<Op>> cases = new ArrayList<>();
     for (String scheme : List.of("digest", "ip", "sasl", "x509", "ensemble")) {
       for (String credentials : List.of("blue", ":", "::", ":secret", "user:", "a:b:c")) {
@@ -142,17 +142,17 @@ class NullFieldsTest {
   }
 
   @Test
-  void writesThatAnApacheFollowerForwards() throws IOException {
+  void handlesNullFieldsForwardedByApacheFollower() throws IOException {
     assertForwardedWrites(StockRelease.ZOOKEEPER_3_9_6, null);
   }
 
   @Test
-  void writesForwardedToAnApacheLeader() throws IOException {
+  void forwardsNullFieldsToApacheLeader() throws IOException {
     assertForwardedWrites(null, StockRelease.ZOOKEEPER_3_9_6);
   }
 
   @Test
-  void snapshotAndLogThatApacheWrote() throws IOException {
+  void loadsApacheSnapshotAndLogWithNullFields() throws IOException {
     try (Workspace workspace = new Workspace("null-files")) {
       Path directory = workspace.directory("server");
       int port = Ports.free();

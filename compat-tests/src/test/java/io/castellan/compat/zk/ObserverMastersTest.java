@@ -19,9 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Followers that lead observers for their leader, stock ones for ours and ours for stock ones. */
+/** Tests a Castellan observer with an Apache ZooKeeper observer master, and the reverse. */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class ObserverMastersTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MASTER = 1;
@@ -35,17 +35,18 @@ class ObserverMastersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void oursAndStockLeadObserversOfOneAnother(boolean oursObserves, @TempDir Path directory)
-      throws IOException {
+  void observerSyncsThroughObserverMasterOfOtherImplementation(
+      boolean oursObserves, @TempDir Path directory) throws IOException {
     try (Members members = new Members(directory, 3, 1)) {
       members.startOurs(2, 3);
       members.awaitLeader(3);
-      // All servers share an address, so one only can have the port that observers look for.
+      // All servers share one address, so only one can bind the observer master port.
       members.configure(List.of("observerMasterPort=" + Ports.free()));
       members.start(MASTER, oursObserves ? StockRelease.ZOOKEEPER_3_9_6 : null);
       members.awaitLeader(3);
       members.start(OBSERVER, oursObserves ? null : StockRelease.ZOOKEEPER_3_9_6);
-      Waiting.until("an observer", LIMIT, () -> members.metric(MASTER, "zk_synced_observers") == 1);
+      Waiting.until(
+          "the observer to sync", LIMIT, () -> members.metric(MASTER, "zk_synced_observers") == 1);
       assertEquals(0, members.metric(3, "zk_synced_observers"));
       List<Integer> port = List.of(members.port(OBSERVER));
       try (Workload load = new Workload(port, CLIENTS, 0)) {
@@ -55,9 +56,10 @@ class ObserverMastersTest {
         members.start(OBSERVER, oursObserves ? null : StockRelease.ZOOKEEPER_3_9_6);
         load.awaitProgress(PROGRESS);
         load.end();
-        load.check(); // the clients' sessions may have ended, for their only server was away
+        load.check(); // sessions may have expired while their only server was down
       }
-      Waiting.until("a digest of all", LIMIT, () -> Digests.agree(members.ports()));
+      Waiting.until(
+          "a digest at a zxid common to all servers", LIMIT, () -> Digests.agree(members.ports()));
       assertTrue(members.tree(OBSERVER).contains("missed-" + (PROGRESS - 1)));
     }
   }

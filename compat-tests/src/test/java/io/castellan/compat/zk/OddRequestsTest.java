@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What is unknown, too long, too deep or too much: ours gives way where stock does. */
+/**
+ * Checks that Castellan handles unknown, oversized, deeply nested and very large requests as Apache
+ * ZooKeeper does.
+ */
 @ExtendWith(LeakCheck.class)
 class OddRequestsTest {
   private static final int MAX_FRAME = 0xfffff;
@@ -25,10 +28,10 @@ class OddRequestsTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * createSession, which stock lets a client do to the session that it has; deleteContainer, which
-   * stock carries out for whoever asks, or closes the connection without the word that ours has for
-   * it; auth, with which it is the same when it cannot be read; sasl, whose answer is a matter of
-   * how the server was set up.
+   * Opcodes that are not compared. Apache ZooKeeper lets a client send createSession within a
+   * session. It runs deleteContainer for any client, or closes the connection without the error
+   * that Castellan sends, as it also does for a malformed auth. The sasl response depends on the
+   * server's config.
    */
   private static final Set<Integer> OTHERWISE = Set.of(-10, 20, 100, 102);
 
@@ -44,9 +47,9 @@ class OddRequestsTest {
     twins.close();
   }
 
-  /** Every number as an operation, on a connection of its own. Not those of {@link #OTHERWISE}. */
+  /** Sends each opcode except {@link #OTHERWISE} on a separate connection. */
   @Test
-  void endsTheConnectionForWhatIsNoOperation() {
+  void closesConnectionOnUnknownOpcode() {
     twins.assertAlike(
         port -> {
           List<String> lines = new ArrayList<>();
@@ -58,7 +61,7 @@ class OddRequestsTest {
             try (RawSession session = RawSession.open(port)) {
               RawSession.Conversation conversation = session.ask(op);
               List<Integer> errors = conversation.answers().stream().map(Answer::error).toList();
-              // Stock may answer a ping between its last word and the end.
+              // Apache ZooKeeper may respond to a ping between the error and the close.
               boolean closed =
                   conversation.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
               lines.add(op + " " + errors + (closed ? " closed" : ""));
@@ -68,9 +71,9 @@ class OddRequestsTest {
         });
   }
 
-  /** Frames about as long as jute.maxbuffer allows, and longer. */
+  /** Sends frames just below, at and above jute.maxbuffer. */
   @Test
-  void takesFramesUpToTheLimitAndNoLonger() {
+  void acceptsFramesUpToJuteMaxBuffer() {
     twins.assertAlike(
         port -> {
           List<String> lines = new ArrayList<>();
@@ -100,7 +103,7 @@ class OddRequestsTest {
   }
 
   @Test
-  void carriesOutMultisOfTensOfThousands() {
+  void executesMultisWithTensOfThousandsOfOperations() {
     int count = 50_000;
     twins.assertAlike(
         port -> {
@@ -133,7 +136,7 @@ class OddRequestsTest {
         });
   }
 
-  /** Long answers by their ends and what is all over them. */
+  /** Abbreviates long responses to their start, end and hash. */
   private static List<String> summary(RawSession.Conversation conversation) {
     return conversation.lines().stream()
         .map(
@@ -149,7 +152,7 @@ class OddRequestsTest {
   }
 
   @Test
-  void keepsAccessListsOfTenThousand() {
+  void storesAclsWithTenThousandEntries() {
     List<String> acl =
         IntStream.range(0, 10_000)
             .mapToObj(i -> "ip:10." + i / 250 + "." + i % 250 + ".0/24:" + (1 + i % 31))
@@ -163,8 +166,8 @@ class OddRequestsTest {
         port -> {
           try (RawSession session = RawSession.open(port)) {
             List<String> lines = new ArrayList<>();
-            // One by one, for a stock leader judges what comes right behind a setACL by the old
-            // list.
+            // Send one at a time, because an Apache leader checks a request pipelined behind a
+            // setACL against the old ACL.
             for (Op op :
                 List.of(
                     Ops.create(1, "/listed", null, last, 0),
@@ -186,7 +189,7 @@ class OddRequestsTest {
   }
 
   @Test
-  void goesAsDeepAsPathsCanSay() {
+  void handlesVeryDeepAndVeryLongPaths() {
     twins.assertAlike(
         port -> {
           try (RawSession session = RawSession.open(port)) {
@@ -217,9 +220,9 @@ class OddRequestsTest {
         });
   }
 
-  /** The number of a sequential node is its parent's counter, which is an int. */
+  /** A sequential node's suffix is its parent's cversion, which is an int. */
   @Test
-  void countsOnWhereANumberNoLongerFits() {
+  void sequenceNumbersAndVersionsOverflowLikeApache() {
     try (Twins old = new Twins("overflow", OldFiles::writeLog, "snapshot.trust.empty=true")) {
       old.assertAlike(
           port -> {

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.Adler32;
 
-/** A data directory of a server that has seen years of writes, which no test can wait for. */
+/** Builds a data directory whose counters are about to overflow, as after years of writes. */
 final class OldFiles {
   private static final int MAGIC = 0x5a4b4c47;
   private static final int CREATE = 1;
@@ -19,8 +19,8 @@ final class OldFiles {
   private OldFiles() {}
 
   /**
-   * Writes a log that leaves {@code /counted}, whose counter of children is about to overflow, and
-   * {@code /versions}, whose versions are.
+   * Writes a log in which the cversion of {@code /counted} and the versions of {@code /versions}
+   * are about to overflow.
    */
   static void writeLog(Path directory) {
     Body log = new Body().number(MAGIC).number(2).longNumber(0);

@@ -18,31 +18,31 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every operation with every mistake, alone and together: ours finds the one that stock finds
- * first, in a request of its own and within a multi.
+ * Sends every operation with every error, alone and combined, and checks that Castellan reports the
+ * same error first as Apache ZooKeeper, both singly and within a multi.
  *
- * <p>Both servers start empty and are asked the same from the first byte, so the very zxids must be
- * equal: one transaction more or less on one side would show in every later answer.
+ * <p>Both servers start empty and get identical requests, so even the zxids must match. One extra
+ * or missing transaction would show in every later response.
  */
 @ExtendWith(LeakCheck.class)
 class OrderOfChecksTest {
   private static final int SHOWN = 2;
   private static final String UNREADABLE = "unreadable";
 
-  /** What is out of its time would go in the middle of a slow run, and take zxids. */
+  /** Otherwise expired TTL nodes would be deleted during a slow run and consume zxids. */
   private static final List<String> NOTHING_GOES_BY_ITSELF =
       List.of("-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE);
 
-  /** Requests, and for each the lines that came back. */
+  /** A named group of requests. */
   private record Section(String name, List<Op> ops) {}
 
   @ParameterizedTest
   @CsvSource({
-    "as shipped, ''",
-    "everything on, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
-    "times to live as of 3.5.3, extendedTypesEnabled=true emulate353TTLNodes=true"
+    "default config, ''",
+    "all features enabled, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
+    "3.5.3 TTL emulation, extendedTypesEnabled=true emulate353TTLNodes=true"
   })
-  void findsTheSameErrorFirst(String name, String lines) {
+  void reportsSameErrorFirstAsApache(String name, String lines) {
     List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
     try (Twins twins = new Twins("order", directory -> {}, more, NOTHING_GOES_BY_ITSELF)) {
       List<Section> sections = sections();
@@ -54,7 +54,7 @@ class OrderOfChecksTest {
 
   private static List<Section> sections() {
     List<Section> sections = new ArrayList<>();
-    sections.add(new Section("the tree", RequestCases.tree()));
+    sections.add(new Section("tree setup", RequestCases.tree()));
     sections.add(new Section("reads", RequestCases.reads()));
     sections.add(new Section("multiRead", multiReads()));
     sections.add(new Section("create", RequestCases.creates(1)));
@@ -74,9 +74,10 @@ class OrderOfChecksTest {
     multiable.addAll(RequestCases.deletes());
     sections.add(new Section("multi", multiable.stream().map(OrderOfChecksTest::inMulti).toList()));
     sections.add(new Section("delete", RequestCases.deletes()));
-    sections.add(new Section("what is left", List.of(Ops.read(12, "/t", false))));
+    sections.add(new Section("remaining nodes", List.of(Ops.read(12, "/t", false))));
     RequestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
-    // Last, for stock writes some of what it cannot read into its log, and zxids differ from here.
+    // Last, because Apache ZooKeeper logs some malformed requests as transactions, after which the
+    // zxids differ.
     sections.add(new Section(UNREADABLE, RequestCases.unreadable()));
     return sections;
   }
@@ -87,7 +88,10 @@ class OrderOfChecksTest {
     return List.of(Ops.multiRead(), Ops.multiRead(reads.toArray(Op[]::new)));
   }
 
-  /** Between two that succeed, so that results before and after a failure are seen too. */
+  /**
+   * Wraps an operation between two that succeed, to also compare the results before and after a
+   * failure.
+   */
   private static Op inMulti(Op op) {
     return Ops.multi(Ops.check("/t/p/there", -1), op, Ops.setData("/t/p/there", null, -1));
   }
@@ -99,15 +103,17 @@ class OrderOfChecksTest {
         RawSession.Conversation conversation = session.ask(section.ops);
         answers.add(conversation.answers());
         assertEquals(
-            section.ops.size() + " answers",
-            conversation.answers().size() + " answers" + (conversation.closed() ? ", closed" : ""),
+            section.ops.size() + " responses",
+            conversation.answers().size()
+                + " responses"
+                + (conversation.closed() ? ", closed" : ""),
             section.name);
       }
       return answers;
     }
   }
 
-  /** A few examples of each kind of difference. */
+  /** Returns a few examples of each kind of difference. */
   private static List<String> differences(
       List<Section> sections, Twins.Both<List<List<Answer>>> both) {
     Map<String, List<String>> differences = new LinkedHashMap<>();
@@ -124,7 +130,7 @@ class OrderOfChecksTest {
           differences
               .computeIfAbsent(
                   name(op) + ": " + outcome(stock) + " | " + outcome(ours), k -> new ArrayList<>())
-              .add("\n  " + op + "\n    stock: " + stock + "\n    ours:  " + ours);
+              .add("\n  " + op + "\n    Apache:    " + stock + "\n    Castellan: " + ours);
         }
       }
     }
@@ -148,11 +154,11 @@ class OrderOfChecksTest {
     return op.label().split("[ \\[]", 2)[0];
   }
 
-  /** How often each operation met each error, stock beside ours. */
+  /** Formats how often each operation returned each error on both servers. */
   private static String table(
       String name, List<Section> sections, Twins.Both<List<List<Answer>>> both) {
     Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
-    for (int i = 0; i < sections.size() - 1; i++) { // without what is no request
+    for (int i = 0; i < sections.size() - 1; i++) { // skip the malformed requests
       for (int j = 0; j < sections.get(i).ops.size(); j++) {
         Op op = sections.get(i).ops.get(j);
         Map<String, int[]> row = counts.computeIfAbsent(name(op), key -> new TreeMap<>());
@@ -161,7 +167,7 @@ class OrderOfChecksTest {
       }
     }
     StringBuilder table =
-        new StringBuilder("\nOperations and errors, " + name + ": stock | ours\n");
+        new StringBuilder("\nOperations and errors, " + name + ": Apache | Castellan\n");
     counts.forEach(
         (op, row) -> {
           table.append(String.format("%-22s", op));

@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** Servers of ours each of which reaches each other one by wires of its own, which can be cut. */
+/**
+ * A Castellan ensemble with a separate proxy for each pair of servers, so that tests can partition
+ * the network.
+ */
 final class PartitionedEnsemble implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -29,7 +32,7 @@ final class PartitionedEnsemble implements AutoCloseable {
   private final int[] electionPorts;
   private final Map<Integer, ServerProcess> running = new HashMap<>();
 
-  /** Those by which a server reaches another, by both their numbers. */
+  /** The quorum and election proxies, keyed by source and destination server ID. */
   private final Map<List<Integer>, List<Wire>> wires = new HashMap<>();
 
   PartitionedEnsemble(Path directory, int count) {
@@ -99,7 +102,7 @@ final class PartitionedEnsemble implements AutoCloseable {
         : between.get(0).port() + ":" + between.get(1).port();
   }
 
-  /** Cuts servers off from the others, and not from each other. */
+  /** Partitions the given servers from the rest, but not from each other. */
   void isolate(List<Integer> island) {
     wires.forEach(
         (ends, between) -> {
@@ -120,12 +123,12 @@ final class PartitionedEnsemble implements AutoCloseable {
     }
   }
 
-  /** No code of a server runs any more, and its connections stay open. */
+  /** Suspends a server's process, leaving its connections open. */
   void pause(int id) {
     server(id).pause();
   }
 
-  /** A server goes on as if no time had passed. */
+  /** Resumes a suspended server. */
   void resume(int id) {
     server(id).resume();
   }
@@ -134,7 +137,7 @@ final class PartitionedEnsemble implements AutoCloseable {
     return Objects.requireNonNull(running.get(id), () -> "server " + id);
   }
 
-  /** The server that leads, or several that believe so. */
+  /** Returns every server that currently reports itself as leader. */
   List<Integer> leaders() {
     List<Integer> leaders = new ArrayList<>();
     for (int id : running.keySet()) {
@@ -143,14 +146,14 @@ final class PartitionedEnsemble implements AutoCloseable {
           leaders.add(id);
         }
       } catch (IOException silent) {
-        // it is none
+        // an unreachable server is not a leader
       }
     }
     return leaders;
   }
 
   void awaitLeader() {
-    Waiting.until("one leader", LIMIT, () -> leaders().size() == 1);
+    Waiting.until("exactly one leader", LIMIT, () -> leaders().size() == 1);
   }
 
   @Override

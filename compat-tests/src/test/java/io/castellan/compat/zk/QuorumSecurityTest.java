@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The servers of an ensemble, ours and stock ones, speak TLS and prove who they are. */
+/** Tests quorum TLS and SASL in ensembles that mix Castellan and Apache ZooKeeper. */
 @ExtendWith(LeakCheck.class)
 class QuorumSecurityTest {
   private static final int WRITES = 10;
@@ -29,13 +29,13 @@ class QuorumSecurityTest {
     return Matrix.isFull();
   }
 
-  /** How far the ensemble has come. */
+  /** The stages of enabling quorum security with rolling restarts. */
   private enum Step {
-    /** All understand what is new, and do not use it. */
+    /** Servers accept TLS and SASL but do not initiate them. */
     UNDERSTANDS,
-    /** All use it, and accept who does not. */
+    /** Servers use TLS and SASL but still accept peers without them. */
     USES,
-    /** All refuse who does not. */
+    /** Servers reject peers without TLS and SASL. */
     REQUIRES
   }
 
@@ -72,7 +72,7 @@ class QuorumSecurityTest {
   }
 
   @Test
-  void oursAndStockMeet(@TempDir Path directory) throws IOException {
+  void mixedEnsembleFormsQuorumWithTlsAndSasl(@TempDir Path directory) throws IOException {
     try (Members members = members(directory)) {
       members.configure(lines(directory, Step.REQUIRES));
       Map<Integer, @Nullable StockRelease> both = new HashMap<>();
@@ -91,8 +91,8 @@ class QuorumSecurityTest {
   }
 
   @Test
-  @EnabledIf("isAsked")
-  void anEnsembleMovesServerByServer(@TempDir Path directory) throws IOException {
+  @EnabledIf("isFullMatrix")
+  void enablesTlsAndSaslWithRollingRestarts(@TempDir Path directory) throws IOException {
     Map<Integer, @Nullable StockRelease> releases = new HashMap<>();
     releases.put(1, null);
     releases.put(2, StockRelease.ZOOKEEPER_3_5_7);
@@ -121,8 +121,8 @@ class QuorumSecurityTest {
   }
 
   @Test
-  @EnabledIf("isAsked")
-  void membersComeByKerberos(@TempDir Path directory) throws Exception {
+  @EnabledIf("isFullMatrix")
+  void peersAuthenticateWithKerberos(@TempDir Path directory) throws Exception {
     Map<Integer, @Nullable StockRelease> both = new HashMap<>();
     both.put(1, null);
     both.put(2, StockRelease.ZOOKEEPER_3_9_6);

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What an ensemble of one answers to changes that make no sense, and to some that do. */
+/**
+ * Compares the responses of a single-server ensemble to valid and invalid reconfig requests with
+ * Apache ZooKeeper's.
+ */
 @ExtendWith(LeakCheck.class)
 class ReconfigRequestsTest {
   private static final int GET_DATA = 4;
@@ -38,7 +41,7 @@ class ReconfigRequestsTest {
   private final Map<Path, String> ownPorts = new HashMap<>();
 
   @Test
-  void areAnsweredAsByStockAndLeaveTheSameFiles() {
+  void reconfigResponsesAndConfigFilesMatchApache() {
     try (Twins twins =
         new Twins(
             "reconfig",
@@ -112,7 +115,10 @@ class ReconfigRequestsTest {
     return session.ask(op).answers().stream().map(answer -> op + ": " + readable(answer)).toList();
   }
 
-  /** Configurations have several lines, and so come as Base64; each server has ports of its own. */
+  /**
+   * Decodes a config, which arrives as Base64 because it has several lines, and masks the server's
+   * own ports.
+   */
   private static String readable(Answer answer) {
     String[] parts = answer.text().split(" ", 2);
     try {
@@ -127,7 +133,7 @@ class ReconfigRequestsTest {
     return config.replaceAll("127.0.0.1:\\d{5}:\\d{5}", "own");
   }
 
-  /** The configuration files beside one another, each by its entries. */
+  /** Returns the normalized entries of each config file in the directory. */
   private Map<String, String> files(Path directory) {
     Map<String, String> files = new TreeMap<>();
     try (Stream<Path> all = Files.list(directory)) {

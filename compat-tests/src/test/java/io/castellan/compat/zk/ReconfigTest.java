@@ -24,11 +24,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Ensembles that change while they run, by the stock command line. */
+/** Reconfigures running ensembles with Apache ZooKeeper's zkCli.sh. */
 @ExtendWith(LeakCheck.class)
 class ReconfigTest {
   @Test
-  void growsFromThreeToFiveAndShrinksAgain(@TempDir Path directory) throws IOException {
+  void growsFromThreeToFiveServersAndShrinksAgain(@TempDir Path directory) throws IOException {
     try (ChangingMembers members = new ChangingMembers(directory);
         ToolRunner shell = new ToolRunner(StockRelease.ZOOKEEPER_3_9_6)) {
       members.startOurs(List.of(2, 3), 1, 2, 3);
@@ -44,7 +44,7 @@ class ReconfigTest {
       members.awaitMode(5, "follower");
       cli(shell, members, 5, "reconfig", "-add", members.line(5));
       cli(shell, members, 5, "reconfig", "-add", members.withOtherPorts(4));
-      members.awaitMode(4, "follower"); // where it listens now
+      members.awaitMode(4, "follower"); // on its new ports
       members.kill(1);
       members.kill(2);
       cli(shell, members, 4, "create", "/three-of-five", "x");
@@ -60,7 +60,7 @@ class ReconfigTest {
       assertTrue(cli(shell, members, 4, "ls", "/").contains("three-of-five, two-of-three"));
 
       members.kill(3);
-      members.startOurs(List.of(3)); // which finds the other where it votes and leads now
+      members.startOurs(List.of(3)); // it must find server 4 on its new ports
       cli(shell, members, 3, "create", "/two-of-two", "x");
     }
   }
@@ -74,10 +74,13 @@ class ReconfigTest {
         .flatMap(release -> Stream.of(Arguments.of(release, true), Arguments.of(release, false)));
   }
 
-  /** The leader joins two, changes a role, and is taken out: the one that it names leads on. */
+  /**
+   * Adds a server, changes a role and removes the leader, after which the designated successor
+   * leads.
+   */
   @ParameterizedTest
   @MethodSource("mixed")
-  void oursAndStockReconfigureOneAnother(
+  void reconfiguresMixedCastellanAndApacheEnsemble(
       StockRelease release, boolean oursLeads, @TempDir Path directory) {
     try (ChangingMembers members = new ChangingMembers(directory);
         ToolRunner shell = new ToolRunner(StockRelease.ZOOKEEPER_3_9_6)) {
@@ -97,7 +100,7 @@ class ReconfigTest {
       members.awaitMode(1, "observer");
       cli(shell, members, 4, "create", "/before", "x");
       cli(shell, members, 2, "reconfig", "-remove", "3");
-      members.awaitMode(3, "follower"); // without a vote
+      members.awaitMode(3, "follower"); // a non-voting follower
       cli(shell, members, 1, "create", "/after", "x");
       for (int id = 1; id <= 4; id++) {
         cli(shell, members, id, "sync", "/");

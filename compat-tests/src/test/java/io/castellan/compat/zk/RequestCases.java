@@ -7,12 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Every operation with every mistake that can be made in it, alone and with every other: the
- * product of paths, access lists, versions, flags and data, on a tree that has something to offer
- * to each of them.
+ * Generates every ZooKeeper operation with every combination of valid and invalid paths, ACLs,
+ * versions, flags and data, plus a tree for them to act on.
  */
 final class RequestCases {
-  /** Of a user whose password no test knows. */
+  /** The ACL of a user that no test authenticates as. */
   private static final String BOBS = "digest:bob:NE+QuiVKmhUKqx9wOWKnJUGVLIA=:31";
 
   private static final byte[] SMALL = Ops.utf8("x");
@@ -20,7 +19,7 @@ final class RequestCases {
 
   private RequestCases() {}
 
-  /** What must be there first. */
+  /** Returns the requests that build the initial tree. */
   static List<Op> tree() {
     List<Op> ops = new ArrayList<>();
     ops.add(Ops.auth("digest", "me:secret"));
@@ -45,8 +44,9 @@ final class RequestCases {
   }
 
   /**
-   * Quotas and what goes beyond them. To be asked one by one: a stock leader judges by what is
-   * applied, so that which of several at once it refuses is a matter of chance.
+   * Returns requests that set and exceed quotas. They must be sent one at a time: an Apache leader
+   * checks quotas against applied state only, so results for pipelined requests are
+   * nondeterministic.
    */
   static List<Op> quotas() {
     List<Op> ops = new ArrayList<>();
@@ -185,7 +185,7 @@ final class RequestCases {
     return acls;
   }
 
-  /** create, create2, createContainer. */
+  /** Returns the cases for create, create2 or createContainer. */
   static List<Op> creates(int type) {
     List<Op> ops = new ArrayList<>();
     for (String path : paths()) {
@@ -199,7 +199,7 @@ final class RequestCases {
     return ops;
   }
 
-  /** The same without those that a multi cannot carry. */
+  /** Returns the create cases that are valid inside a multi. */
   static List<Op> creationsInMulti(int type) {
     List<Op> ops = new ArrayList<>();
     for (String path : paths()) {
@@ -267,7 +267,7 @@ final class RequestCases {
     return ops;
   }
 
-  /** Those that take nodes away come last. */
+  /** Returns the delete cases, with those that can succeed last. */
   static List<Op> deletes() {
     List<Op> ops = new ArrayList<>();
     for (String path : paths()) {
@@ -318,7 +318,10 @@ final class RequestCases {
     return ops;
   }
 
-  /** What cannot be read as a request: refused, by whatever words. */
+  /**
+   * Returns malformed requests, which both servers must reject, though not necessarily with the
+   * same error.
+   */
   static List<Op> unreadable() {
     List<Op> ops = new ArrayList<>();
     ops.add(Ops.create(1, null, SMALL, Ops.OPEN, 0));
@@ -347,12 +350,19 @@ final class RequestCases {
     ops.add(Ops.multi(Ops.sync("/t/p")));
     ops.add(Ops.multiRead(Ops.read(3, "/t/p", false)));
     ops.add(Ops.multiRead(Ops.read(12, "/t/p", false)));
-    ops.add(new Op("create of nothing", 1, new Body(), ""));
-    ops.add(new Op("setData, a path and no more", 5, new Body().text("/t/p"), "S"));
-    ops.add(new Op("getData, longer than it is", 4, new Body().number(1000).number(0), "bS"));
-    ops.add(new Op("getData, of less than no length", 4, new Body().number(-2).number(0), "bS"));
-    ops.add(new Op("setACL, lists too long", 7, new Body().text("/t/p").number(1 << 30), "S"));
-    ops.add(new Op("multi without an end", 14, new Body().number(13), "M"));
+    ops.add(new Op("create with an empty body", 1, new Body(), ""));
+    ops.add(new Op("setData with only a path", 5, new Body().text("/t/p"), "S"));
+    ops.add(
+        new Op(
+            "getData with a path length beyond the frame",
+            4,
+            new Body().number(1000).number(0),
+            "bS"));
+    ops.add(
+        new Op("getData with a negative path length", 4, new Body().number(-2).number(0), "bS"));
+    ops.add(
+        new Op("setACL with a huge entry count", 7, new Body().text("/t/p").number(1 << 30), "S"));
+    ops.add(new Op("multi without a terminator", 14, new Body().number(13), "M"));
     ops.add(Ops.create("/t/last", "still there"));
     return ops;
   }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Servers that ask for a proof before anything else, and servers that forgive a failed one: stock
- * clients meet the same at ours as at stock 3.9.6.
+ * Checks that Apache clients see the same behavior on Castellan as on Apache ZooKeeper 3.9.6 when
+ * authentication is enforced or SASL failures are allowed.
  */
 @ExtendWith(LeakCheck.class)
 class RequiredAuthTest {
@@ -44,7 +44,7 @@ class RequiredAuthTest {
       """;
 
   @Test
-  void closesWhoHasNoneOfTheSchemesThatAreEnforced() throws IOException {
+  void closesClientWithoutEnforcedAuthScheme() throws IOException {
     String stock =
         assertAlike(
             List.of("enforce.auth.enabled=true", "enforce.auth.schemes=digest"), List.of(""));
@@ -52,7 +52,7 @@ class RequiredAuthTest {
   }
 
   @Test
-  void closesWhoHasNotLoggedInWhereSaslIsRequired() throws IOException {
+  void closesUnauthenticatedClientWhenSaslIsRequired() throws IOException {
     String stock =
         assertAlike(
             List.of(SASL, "fips-mode=false", "sessionRequireClientSASLAuth=true"),
@@ -61,12 +61,12 @@ class RequiredAuthTest {
   }
 
   @Test
-  void keepsWhoHasFailedWhereThatIsAllowed() throws IOException {
+  void keepsClientAfterSaslFailureWhenAllowed() throws IOException {
     assertAlike(
         List.of(SASL, "fips-mode=false", "allowSaslFailedClients=true"), List.of("Bob", "Wrong"));
   }
 
-  /** What stock's client prints of stock, once ours has been found to be the same. */
+  /** Asserts that the client's output is the same for both servers, and returns it. */
   private static String assertAlike(List<String> lines, List<String> sections) throws IOException {
     try (Workspace workspace = new Workspace("required-auth")) {
       Path jaas = Files.writeString(workspace.directory("jaas").resolve("jaas.conf"), JAAS);
@@ -92,8 +92,8 @@ class RequiredAuthTest {
       }
       ToolRun run = client.run(AuthCalls.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), () -> run.out() + run.err());
-      // What is asked while the client has not noticed yet that it was sent away is lost with the
-      // connection; what is asked later is refused on the next one.
+      // A request sent before the client notices the close fails with CONNECTIONLOSS, and a later
+      // one is rejected on the next connection. Treat both alike.
       all.append(run.out().replace("CONNECTIONLOSS", "SESSIONCLOSEDREQUIRESASLAUTH"));
     }
     return all.toString();

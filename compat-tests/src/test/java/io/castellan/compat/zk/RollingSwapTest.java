@@ -28,12 +28,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A stock ensemble with a stock broker on it becomes ours server by server, on the same data
- * directories, and stock again, while everybody goes on writing. Takes a minute, so a build runs
- * {@link MixedEnsembleTest} only.
+ * Migrates an Apache ZooKeeper ensemble to Castellan and back, one server at a time on the same
+ * data directories, while clients and an Apache Kafka broker keep writing. It is slow, so a normal
+ * build runs only {@link MixedEnsembleTest}.
  */
 @ExtendWith(LeakCheck.class)
-@EnabledIf("isAsked")
+@EnabledIf("isFullMatrix")
 class RollingSwapTest {
   private static final StockRelease STOCK = StockRelease.ZOOKEEPER_3_6_3;
   private static final int CLIENTS = 6;
@@ -48,7 +48,7 @@ class RollingSwapTest {
   }
 
   @Test
-  void losesNoWriteAndNoSessionThereAndBack(@TempDir Path directory) {
+  void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
     int brokerPort = Ports.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
     try (Members members = new Members(directory, 3, 0);
@@ -75,7 +75,7 @@ class RollingSwapTest {
         load.end();
         load.check();
         assertEquals(0, load.expirations());
-        assertEquals(registration, registration(members), "the broker's session");
+        assertEquals(registration, registration(members), "the broker kept its ZooKeeper session");
         read(client, bootstrap);
         broker.stop();
       }
@@ -90,7 +90,7 @@ class RollingSwapTest {
     load.awaitProgress(PROGRESS);
   }
 
-  /** The broker's node, with the zxid that made it and the session that owns it. */
+  /** Returns the broker's registration znode, including its czxid and ephemeral owner. */
   private static String registration(Members members) {
     try (RawSession session = RawSession.open(members.port(1))) {
       session.ask(Ops.sync("/"));
@@ -103,7 +103,8 @@ class RollingSwapTest {
   private void write(ToolRunner client, String bootstrap) {
     String topic = "topic-" + topics.size();
     topics.add(topic);
-    String now = Long.toString(System.currentTimeMillis()); // older ones would not be retained
+    // retention would delete older timestamps
+    String now = Long.toString(System.currentTimeMillis());
     run(client, WriteRecords.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
   }
 

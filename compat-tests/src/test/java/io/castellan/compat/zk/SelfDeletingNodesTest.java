@@ -15,7 +15,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Containers and nodes with a time to live go when they go from a stock server, and only then. */
+/**
+ * Checks that container and TTL nodes are deleted in exactly the cases in which Apache ZooKeeper
+ * deletes them.
+ */
 @ExtendWith(LeakCheck.class)
 class SelfDeletingNodesTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -28,7 +31,7 @@ class SelfDeletingNodesTest {
     "for a while, -Dznode.container.maxNeverUsedIntervalMs=1, ''",
     "for ever, -Dznode.container.maxPerMinute=6000, emulate353TTLNodes=true"
   })
-  void goWhenTheyAreUnusedOrOutOfTime(String unused, String flag, String line) {
+  void deletesEmptyContainersAndExpiredTtlNodesLikeApache(String unused, String flag, String line) {
     List<String> lines = new ArrayList<>(List.of("extendedTypesEnabled=true"));
     if (!line.isEmpty()) {
       lines.add(line);
@@ -56,22 +59,22 @@ class SelfDeletingNodesTest {
       }
       for (String path : going) {
         Waiting.until(
-            path + " to be gone",
+            path + " to be deleted",
             LIMIT,
             () -> session.ask(Ops.read(3, path, false)).answers().get(0).error() == NO_NODE);
       }
-      // Whatever else is found at the next look would go by then.
+      // Once this marker is deleted, another full check has run.
       session.ask(Ops.create(19, "/marker", null, Ops.OPEN, 4), Ops.create("/marker/x", ""));
       session.ask(Ops.delete("/marker/x", -1));
       Waiting.until(
-          "the next look",
+          "the next container check",
           LIMIT,
           () -> session.ask(Ops.read(3, "/marker", false)).answers().get(0).error() == NO_NODE);
       said.addAll(
           watcher.ask(Ops.sync("/")).answers().stream()
               .map(Answer::text)
               .filter(text -> text.startsWith("event type=2"))
-              .sorted() // by what order stock looks through its set
+              .sorted() // Apache ZooKeeper deletes in hash set order
               .toList());
       said.add(session.ask(Ops.read(8, "/", false)).answers().get(0).text());
       said.add(session.ask(Ops.getAllChildrenNumber("/")).answers().get(0).text());
@@ -79,14 +82,14 @@ class SelfDeletingNodesTest {
     }
   }
 
-  /** A time to live is not for clients to see. */
+  /** Extracts the ephemeral owner, which must not expose the TTL to clients. */
   private static String owner(String text) {
     int at = text.indexOf("owner=");
     return at < 0 ? "" : text.substring(at, text.indexOf(' ', at));
   }
 
   private static List<Op> births() {
-    // What must not be looked at without its child is made together with it.
+    // A node that must not be checked while childless is created in one multi with its child.
     return List.of(
         Ops.multi(container("/used"), Ops.create(1, "/used/child", null, Ops.OPEN, 1)),
         Ops.delete("/used/child", -1),
@@ -104,7 +107,7 @@ class SelfDeletingNodesTest {
         Ops.createTtl("/late", Ops.OPEN, 5, 700),
         Ops.setData("/late", Ops.utf8("touched"), 0),
         Ops.createTtl("/numbered-", Ops.OPEN, 6, LONG_MS),
-        // A plain create with a container's flag makes a plain node, which stays.
+        // A plain create with the container flag makes a persistent node.
         Ops.create(1, "/plain", null, Ops.OPEN, 4),
         Ops.create("/plain/child", ""),
         Ops.delete("/plain/child", -1),

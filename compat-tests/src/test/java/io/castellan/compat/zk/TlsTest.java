@@ -27,7 +27,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Stock clients speak TLS with ours as with stock 3.9.6, on a port for it and on the plain one. */
+/**
+ * Checks that Apache clients use TLS with Castellan as with Apache ZooKeeper 3.9.6, on both the
+ * secure port and a unified port.
+ */
 @ExtendWith(LeakCheck.class)
 class TlsTest {
   private static final Workspace WORKSPACE = new Workspace("tls");
@@ -103,7 +106,7 @@ class TlsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_5_10", "ZOOKEEPER_3_9_6"})
-  void certificatesProveWhoClientsAre(StockRelease release) {
+  void authenticatesClientsByCertificate(StockRelease release) {
     try (ToolRunner bob = new ToolRunner(release).with(BOB)) {
       String stock = transcript(bob, STOCK_TLS_PORT);
       assertTrue(stock.contains("'x509,'CN=bob"), stock);
@@ -113,14 +116,15 @@ class TlsTest {
   }
 
   @Test
-  void administratorsAskOverTlsToo() throws IOException {
+  void servesFourLetterWordsAndAdminServerOverTls() throws IOException {
     for (String word : List.of("ruok", "isro", "srvr")) {
       String stock = bob.ask(trust, STOCK_TLS_PORT, word);
       assertEquals(counted(stock), counted(bob.ask(trust, TLS_PORT, word)));
       assertEquals(counted(stock), counted(Probe.fourLetterWord(PORT, word)));
     }
     assertTrue(bob.ask(trust, TLS_PORT, "conf").contains("secureClientPort=" + TLS_PORT + "\n"));
-    for (int port : List.of(STOCK_PORT, PORT)) { // who is still to move to TLS
+    for (int port : List.of(STOCK_PORT, PORT)) {
+      // counts the clients that have not yet moved to TLS
       String metrics = Probe.fourLetterWord(port, "mntr");
       assertTrue(metrics.matches("(?s).*\nzk_non_mtls_local_conn_count\t[1-9].*"), metrics);
     }
@@ -134,7 +138,7 @@ class TlsTest {
     }
   }
 
-  /** Without what depends on who has asked before. */
+  /** Masks the values that depend on earlier requests. */
   private static String counted(String answer) {
     return answer.replaceAll(
         "(?m)^(Zookeeper version|Latency|Received|Sent|Connections|Zxid|Node).*$", "$1");
@@ -157,7 +161,7 @@ class TlsTest {
                     "quit"),
                 "-server",
                 "127.0.0.1:" + port));
-    // Whether the client still tells that it has closed is a matter of chance.
+    // Drop the events, because the final Closed event is printed only sometimes.
     return shown.substring(0, shown.indexOf("--- events ---"));
   }
 }

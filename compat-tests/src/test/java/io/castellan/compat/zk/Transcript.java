@@ -11,12 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What zkCli.sh showed, without what may differ between two servers that behave alike: times become
- * {@code TIME}; zxids and session ids become their rank among those shown; a list of children,
- * whose order the protocol leaves open, is sorted.
+ * Normalizes zkCli.sh output so that equivalent servers compare equal. Times become {@code TIME},
+ * zxids and session IDs become their rank among those shown, and child lists are sorted.
  */
 final class Transcript {
-  /** A line of the client's own log, which stands among the output. */
+  /** A client log line mixed into the output. */
   private static final Pattern LOG = Pattern.compile("(?m)^\\d{4}-\\d\\d-\\d\\d .*\\R");
 
   private static final Pattern TIME = Pattern.compile("(?m)^(ctime|mtime) = .*$");
@@ -26,13 +25,13 @@ final class Transcript {
   private static final Pattern CONNECT = Pattern.compile("127\\.0\\.0\\.1:\\d+");
   private static final Pattern CHILDREN = Pattern.compile("(?m)^\\[([^\\]]*)\\]$");
 
-  /** Told as the client's JVM ends: it may be shown, or come too late for that. */
+  /** The Closed event, which races with the exit of the client's JVM. */
   private static final Pattern FAREWELL =
       Pattern.compile("\\s*WATCHER::\\s+WatchedEvent state:Closed type:None path:null\\s*\\z");
 
   private Transcript() {}
 
-  /** Both streams as a terminal shows them, then the watch events. */
+  /** Returns the exit code, the interleaved output streams and the watch events. */
   static String of(ToolRun run) {
     return "exit code "
         + run.exitCode()
@@ -52,7 +51,7 @@ final class Transcript {
         .replaceAll(m -> Matcher.quoteReplacement("[" + sorted(m.group(1)) + "]"));
   }
 
-  /** Zero means none and stays. */
+  /** Replaces each matched value with its rank. Zero means none and is kept. */
   private static String ranked(String text, Pattern pattern, String name) {
     TreeSet<Long> values =
         pattern

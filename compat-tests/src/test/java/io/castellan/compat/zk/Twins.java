@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/** Stock 3.9.6 and ours, configured alike, both empty: whoever is asked the same must answer it. */
+/**
+ * An Apache ZooKeeper 3.9.6 server and a Castellan server with the same config, for comparing their
+ * responses to the same requests.
+ */
 final class Twins implements AutoCloseable {
   private static final int SESSION_TIMEOUT_MS = 3_600_000;
 
@@ -27,34 +30,33 @@ final class Twins implements AutoCloseable {
   private final int ourPort = Ports.free();
 
   /**
-   * Both empty.
+   * Starts both servers with no data.
    *
-   * @param name to recognise their directories by
-   * @param lines further lines of the zoo.cfg of both
+   * @param name identifies their directories
+   * @param lines additional zoo.cfg lines for both
    */
   Twins(String name, String... lines) {
     this(name, directory -> {}, lines);
   }
 
   /**
-   * Both on files of the test's.
+   * Starts both servers on prepared files.
    *
-   * @param prepare is given each server's directory, below which its {@code data} lie
+   * @param prepare receives each server's directory, which will contain {@code data}
    */
   Twins(String name, Consumer<Path> prepare, String... lines) {
     this(name, prepare, List.of(lines), List.of());
   }
 
   /**
-   * The same with system properties.
+   * Starts both servers with system properties.
    *
-   * @param flags of both JVMs, {@code -Dname=value}
+   * @param flags options for both JVMs, as {@code -Dname=value}
    */
   Twins(String name, Consumer<Path> prepare, List<String> more, List<String> flags) {
     workspace = new Workspace(name);
-    // What is on disk is another test's concern, and forcing it there takes most of the time.
-    // Sessions outlive the tests: one that expired in a later one would take a zxid there, and
-    // the two are not asked at the same time.
+    // Other tests cover durability, and fsyncs would dominate the run time. Sessions must outlive
+    // the tests: an expiry would consume a zxid at a different point on each server.
     List<String> lines =
         Stream.concat(
                 Stream.of(
@@ -77,15 +79,17 @@ final class Twins implements AutoCloseable {
     stock = starting.join();
   }
 
-  /** What both gave. */
+  /** The results from the two servers. */
   record Both<T>(T stock, T ours) {}
 
-  /** Asks both the same; the argument is the port. */
+  /** Runs an action against the client port of each server. */
   <T> Both<T> ask(IntFunction<T> question) {
     return new Both<>(question.apply(stockPort), question.apply(ourPort));
   }
 
-  /** Asks both the same and fails at the first line that differs, with what stands around it. */
+  /**
+   * Runs an action against both servers and fails, with context, at the first line that differs.
+   */
   void assertAlike(IntFunction<List<String>> question) {
     Both<List<String>> both = ask(question);
     for (int i = 0; i < Math.max(both.stock.size(), both.ours.size()); i++) {
@@ -104,17 +108,16 @@ final class Twins implements AutoCloseable {
             Math.min(lines.size(), Math.max(0, at - 12)), Math.min(at + 8, lines.size())));
   }
 
-  /** The process ids of both. */
   Both<Long> pids() {
     return new Both<>(stock.pid(), ours.pid());
   }
 
-  /** What both have printed so far. */
+  /** Returns the output of both processes so far. */
   Both<String> outputs() {
     return new Both<>(stock.output(), ours.output());
   }
 
-  /** Ends both, as an init script would. */
+  /** Stops both servers gracefully, as an init script would. */
   void stop() {
     stock.stop();
     ours.stop();

@@ -4,12 +4,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics that a stock server tells and ours does not, by name, each with its reason. */
+/**
+ * The metrics that Apache ZooKeeper reports and a standalone Castellan server does not, each with
+ * the reason.
+ */
 final class UntoldMetrics {
-  private static final String ENSEMBLE = "belongs to members of an ensemble";
-  private static final String COMMIT_PROCESSOR = "the commit processor is in ensembles only";
-  private static final String WATCH_CLEANER = "belongs to stock's optimised watch manager";
-  private static final String CACHE = "answers are encoded anew, there is no cache of them";
+  private static final String ENSEMBLE = "reported only in quorum mode";
+  private static final String COMMIT_PROCESSOR = "the commit processor exists only in quorum mode";
+  private static final String WATCH_CLEANER =
+      "specific to Apache ZooKeeper's WatchManagerOptimized";
+  private static final String CACHE = "Castellan has no response cache";
 
   private static final Map<String, String> REASONS = new TreeMap<>();
 
@@ -82,11 +86,13 @@ final class UntoldMetrics {
         "response_packet_cache_misses",
         "response_packet_get_children_cache_hits",
         "response_packet_get_children_cache_misses");
-    untold("belongs to stock's Netty factory", "netty_queued_buffer_capacity");
-    untold("the process ends with the first one", "unrecoverable_error_count");
-    untold("the port opens when the server can answer", "cnxn_closed_without_zk_server_running");
-    untold("the hand-over to the log is part of prep_process_time", "proposal_process_time");
-    untold("told only where jvm.pause.monitor measures it", "jvm_pause_time_ms");
+    untold(
+        "specific to Apache ZooKeeper's Netty connection factory", "netty_queued_buffer_capacity");
+    untold("the process exits on the first unrecoverable error", "unrecoverable_error_count");
+    untold(
+        "the port opens only when the server is running", "cnxn_closed_without_zk_server_running");
+    untold("the hand-off to the log is included in prep_process_time", "proposal_process_time");
+    untold("reported only if jvm.pause.monitor is enabled", "jvm_pause_time_ms");
   }
 
   private UntoldMetrics() {}
@@ -97,12 +103,12 @@ final class UntoldMetrics {
     }
   }
 
-  /** Why a metric is not told; null when it should be. */
+  /** Returns why a metric is not reported, or null if it should be. */
   static @Nullable String reason(String metric) {
     return REASONS.get(metric);
   }
 
-  /** The metric that a name of {@code mntr} belongs to. */
+  /** Returns the base metric name of an {@code mntr} key. */
   static String metricOf(String name) {
     return name.replaceFirst("^zk_", "")
         .replaceFirst("^(avg|min|max|cnt|sum|p50|p95|p99|p999)_(?!(latency|client|file))", "");

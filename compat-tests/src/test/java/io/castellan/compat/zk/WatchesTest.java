@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Every kind of watch and every change: the same events as from stock, with the same zxids, in the
- * same place among the answers.
+ * Combines every watch type with every change, and checks that the events, their zxids and their
+ * order among the responses match Apache ZooKeeper's.
  */
 @ExtendWith(LeakCheck.class)
 class WatchesTest {
@@ -39,7 +39,7 @@ class WatchesTest {
     twins.close();
   }
 
-  /** A way to leave a watch. */
+  /** The ways to register a watch. */
   private enum Kind {
     EXISTS,
     GET_DATA,
@@ -60,7 +60,7 @@ class WatchesTest {
     }
   }
 
-  /** Something that happens; {@code N} in its paths is the node that is watched. */
+  /** A change at or near the watched node, with the requests that set it up. */
   private record Happening(String name, List<Op> before, List<Op> ops) {}
 
   private static List<Happening> happenings(String n) {
@@ -131,7 +131,7 @@ class WatchesTest {
   }
 
   @Test
-  void firesTheSameEventsInTheSameOrder() {
+  void firesSameEventsInSameOrderAsApache() {
     Map<String, Map<String, String>> table = new LinkedHashMap<>();
     try {
       twins.assertAlike(port -> everyCell(port, table));
@@ -202,7 +202,7 @@ class WatchesTest {
   }
 
   private static String text(Map<String, Map<String, String>> table) {
-    StringBuilder text = new StringBuilder("\nEvents (stock | ours where they differ)\n");
+    StringBuilder text = new StringBuilder("\nEvents (Apache | Castellan where they differ)\n");
     table.forEach(
         (happening, cells) -> {
           text.append(happening).append('\n');
@@ -213,7 +213,7 @@ class WatchesTest {
   }
 
   @Test
-  void tellsOneWhoActsAndWatchesOfTheChangeBeforeItsAnswer() {
+  void deliversWatchEventBeforeResponseToOwnWrite() {
     twins.assertAlike(
         port -> {
           try (RawSession session = RawSession.open(port)) {
@@ -249,7 +249,7 @@ class WatchesTest {
   }
 
   @Test
-  void tellsOfTheNodesThatASessionTakesWithIt() {
+  void firesWatchesForEphemeralNodesOnSessionClose() {
     twins.assertAlike(
         port -> {
           try (RawSession watcher = RawSession.open(port);
@@ -268,9 +268,9 @@ class WatchesTest {
         });
   }
 
-  /** ZOOKEEPER-4799: who may not read a node is not told of it, and its watch is used up. */
+  /** ZOOKEEPER-4799: a client without READ permission gets no event, and its watch is consumed. */
   @Test
-  void tellsNobodyWhatHeMayNotRead() {
+  void suppressesEventsWithoutReadPermission() {
     List<String> mine = List.of("auth::31");
     twins.assertAlike(
         port -> {
@@ -302,7 +302,7 @@ class WatchesTest {
   }
 
   @Test
-  void takesBackEachKindAndLeavesTheOthers() {
+  void removeWatchesRemovesOnlyRequestedType() {
     twins.assertAlike(
         port -> {
           try (RawSession session = RawSession.open(port)) {
@@ -329,7 +329,7 @@ class WatchesTest {
   }
 
   @Test
-  void tellsAReturningClientWhatItMissedAndLeavesTheRest() {
+  void setWatchesFiresMissedEventsAndRestoresOtherWatches() {
     twins.assertAlike(WatchesTest::missed);
   }
 

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every stock zkCli.sh shows the same against ours as against stock 3.9.6. */
+/**
+ * Checks that every release of zkCli.sh prints the same output against Castellan as against Apache
+ * ZooKeeper 3.9.6.
+ */
 @ExtendWith(LeakCheck.class)
 class ZkCliTest {
   private static Twins twins;
@@ -28,7 +31,7 @@ class ZkCliTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.StockRelease#zooKeeperShells")
-  void showsWhatItShowsOfAStockServer(StockRelease release) {
+  void zkCliOutputMatchesApache(StockRelease release) {
     try (ToolRunner tools = new ToolRunner(release)) {
       Twins.Both<String> both = twins.ask(port -> transcript(tools, port));
       Transcripts.assertEqual("> ", both.stock(), both.ours());

@@ -1,10 +1,9 @@
 /**
- * Stock ZooKeeper clients and servers against ours: what a user types and sees, and what is on
- * disk.
+ * Compatibility tests that run Apache ZooKeeper's clients and servers against Castellan, covering
+ * both client-visible behavior and the files on disk.
  *
- * <p>What is right is not written down here: a stock server is asked the same in the same run, and
- * the answers must be equal. So the tests need no golden files, which would show what some release
- * answered on some day.
+ * <p>Expected results are not hard-coded. An Apache ZooKeeper server gets the same requests in the
+ * same run, and the responses must match, so there are no golden files to go stale.
  */
 @NullMarked
 package io.castellan.compat.zk;

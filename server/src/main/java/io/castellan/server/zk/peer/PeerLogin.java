@@ -103,7 +103,8 @@ final class PeerLogin extends ChannelDuplexHandler {
       }
       default -> {
         in.release();
-        throw new SaslException(login + " refused");
+        throw new SaslException(
+            login + " was rejected by the quorum peer; check the JAAS credentials");
       }
     }
   }

@@ -26,7 +26,7 @@ public final class DeletedFileMonitor {
   /**
    * Creates a monitor that is not started yet.
    *
-   * @param requestSnapshot asks for a snapshot of the current tree; called on the txnlog lane
+   * @param requestSnapshot requests a snapshot of the current tree; called on the txnlog lane
    */
   public DeletedFileMonitor(
       DataDirectories directories, Lane txnLogLane, Runnable requestSnapshot) {
@@ -59,7 +59,8 @@ public final class DeletedFileMonitor {
     List<Path> missing = directories.findMissingFiles();
     if (!reported.containsAll(missing)) {
       log.warn(
-          "Files that ZooKeeper needs for a restart were deleted; writing a new snapshot from memory. Remove old files only with autopurge or zkCleanup.sh files={}",
+          "Files that ZooKeeper needs for a restart were deleted; writing a new snapshot from"
+              + " memory. Remove old files only with autopurge or zkCleanup.sh files={}",
           missing);
       checksSinceLoss = 0;
     } else if (missing.isEmpty() && !reported.isEmpty()) {

@@ -7,24 +7,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The command line of the comparison.
+ * The command-line options of the snapshot comparer.
  *
- * @param bytes a difference in data up to this is not printed
- * @param nodes nor one in the number of nodes up to this
- * @param debug whether what is passed over is told of too
- * @param interactive whether the user says what is compared next
+ * @param bytes data size differences up to this value are not printed
+ * @param nodes node count differences up to this value are not printed
+ * @param debug whether to print filtered nodes too
+ * @param interactive whether the user chooses what to compare next
  */
 record CompareOptions(
     Path left, Path right, int bytes, int nodes, boolean debug, boolean interactive) {
   static final String USAGE =
       """
       usage: SnapshotComparer -l <LEFT> -r <RIGHT> -b <BYTETHRESHOLD> -n <NODETHRESHOLD> [-d] [-i]
-       -b,--bytes <BYTETHRESHOLD>   The least difference in data, in bytes, that is not printed yet
-       -d,--debug                   Tell what is passed over
-       -i,--interactive             Ask what to compare next
-       -l,--left <LEFT>             The one snapshot
-       -n,--nodes <NODETHRESHOLD>   The least difference in the number of nodes below one that is not printed yet
-       -r,--right <RIGHT>           The other one
+       -b,--bytes <BYTETHRESHOLD>   Print nodes whose data size differs by more bytes than this
+       -d,--debug                   Also print the nodes that the thresholds filter out
+       -i,--interactive             Prompt for the depth or path to compare next
+       -l,--left <LEFT>             The left snapshot file
+       -n,--nodes <NODETHRESHOLD>   Print nodes whose descendant count differs by more than this
+       -r,--right <RIGHT>           The right snapshot file
       """;
 
   private static final int EXIT_USAGE = 2;
@@ -38,7 +38,9 @@ record CompareOptions(
           "--interactive", "-i");
 
   /**
-   * @throws ToolException with what is wrong and how it should be
+   * Parses the arguments.
+   *
+   * @throws ToolException with the error and the usage text
    */
   static CompareOptions parse(List<String> arguments) throws ToolException {
     Map<String, String> given = new TreeMap<>();

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** Stock's {@code SnapshotComparer}: which parts of a tree have grown, shrunk, come or gone. */
+/**
+ * The equivalent of Apache ZooKeeper's {@code SnapshotComparer}: prints which subtrees grew,
+ * shrank, appeared or disappeared between two snapshots.
+ */
 public final class CompareTool {
 
   private CompareTool() {}
@@ -16,8 +19,8 @@ public final class CompareTool {
   /**
    * Runs the tool.
    *
-   * @param in what to compare next, if it is to ask
-   * @return 0 when done, 2 when the arguments are wrong, 1 when a snapshot cannot be read
+   * @param in the user's input in interactive mode
+   * @return 0 on success, 2 for invalid arguments, 1 if a snapshot cannot be read
    */
   public static int run(
       List<String> arguments, BufferedReader in, PrintStream out, PrintStream err) {

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 
-/** Prints how two trees differ, layer by layer, in the words of stock. */
+/**
+ * Prints the differences between two trees, depth by depth, in Apache ZooKeeper's output format.
+ */
 final class Comparison {
   private static final String QUESTION =
       """
@@ -28,7 +30,7 @@ final class Comparison {
     this.depths = Math.max(left.size(), right.size());
   }
 
-  /** Every layer, from the root down. */
+  /** Compares every depth, starting at the root. */
   void all() {
     tellThresholds();
     for (int depth = 0; depth < depths; depth++) {
@@ -37,7 +39,7 @@ final class Comparison {
     out.println("All layers compared.");
   }
 
-  /** What the user wants to see next, until that was the last layer or the input ends. */
+  /** Compares what the user selects, until the last depth is done or the input ends. */
   void ask(BufferedReader in) throws IOException {
     int depth = 0;
     while (depth < depths) {
@@ -101,7 +103,7 @@ final class Comparison {
     return layer.stream().filter(subtree -> subtree.path().startsWith(above)).toList();
   }
 
-  /** Both lists are in the order of their paths. */
+  /** Merges and compares two lists that are sorted by path. */
   private void compare(List<Subtree> ofLeft, List<Subtree> ofRight) {
     int l = 0;
     int r = 0;
@@ -156,7 +158,7 @@ final class Comparison {
     }
   }
 
-  /** To stock the root has no name. */
+  /** Apache ZooKeeper prints the root as an empty name. */
   private static String name(Subtree subtree) {
     return subtree.path().equals("/") ? "" : subtree.path();
   }

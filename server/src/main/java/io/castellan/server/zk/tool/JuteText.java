@@ -4,8 +4,9 @@ import io.castellan.zk.protocol.data.Acl;
 import java.util.List;
 
 /**
- * The text that stock's generated records have: values between commas, structures in {@code s{}},
- * lists in {@code v{}}, and strings behind an apostrophe with what would end them escaped.
+ * Formats values as the {@code toString} of Apache ZooKeeper's Jute records does: comma-separated
+ * fields, structures in {@code s{}}, lists in {@code v{}}, and escaped strings with a leading
+ * apostrophe.
  */
 final class JuteText {
   private JuteText() {}
@@ -27,17 +28,17 @@ final class JuteText {
     return text.toString();
   }
 
-  /** A list inside a record. */
+  /** Formats a list nested in a record. */
   static String vector(List<String> elements) {
     return "v{" + String.join(",", elements) + "}";
   }
 
-  /** A record inside a record. */
+  /** Formats a nested record. */
   static String structure(Acl acl) {
     return "s{" + fields(acl) + "}";
   }
 
-  /** A list of records that stands by itself: each is then a line. */
+  /** Formats a top-level list of records, each of which ends with a newline. */
   static String lines(List<Acl> acls) {
     return "[" + String.join(", ", acls.stream().map(acl -> fields(acl) + "\n").toList()) + "]";
   }

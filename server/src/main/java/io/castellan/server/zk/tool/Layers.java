@@ -4,13 +4,15 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The nodes of a snapshot by how deep they are, and those of one depth by their paths. */
+/** The nodes of a snapshot, grouped by depth and sorted by path. */
 final class Layers {
   private final List<List<Subtree>> byDepth = new ArrayList<>();
   private final long count;
 
   /**
-   * @param subtrees all of the tree, the root first
+   * Groups the nodes.
+   *
+   * @param subtrees every node of the tree, root first
    */
   Layers(List<Subtree> subtrees) {
     count = subtrees.size();
@@ -23,17 +25,17 @@ final class Layers {
     byDepth.forEach(layer -> layer.sort(Comparator.comparing(Subtree::path)));
   }
 
-  /** How many depths there are. */
+  /** Returns the number of depth levels. */
   int size() {
     return byDepth.size();
   }
 
-  /** The nodes at a depth; none below the deepest. */
+  /** Returns the nodes at a depth, or an empty list beyond the deepest level. */
   List<Subtree> at(int depth) {
     return depth < byDepth.size() ? byDepth.get(depth) : List.of();
   }
 
-  /** In the words of stock. */
+  /** Returns the summary in Apache ZooKeeper's output format. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

@@ -8,7 +8,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A new log file, written from entries of another. */
+/** Writes a new transaction log file from the entries of another. */
 final class LogCopy implements AutoCloseable {
   private static final int EXIT_CANNOT_WRITE = 1;
   private static final int GATHER_BYTES = 1 << 16;
@@ -32,13 +32,13 @@ final class LogCopy implements AutoCloseable {
     }
   }
 
-  /** Returns once all of it is on stable storage. */
+  /** Flushes and fsyncs the copy. */
   void finish() {
     write();
     file.force(true);
   }
 
-  /** Takes it back: half a log under such a name would only mislead. */
+  /** Deletes an incomplete copy, which could be mistaken for a repaired log. */
   void delete() {
     try {
       Files.deleteIfExists(file.path());

@@ -5,7 +5,7 @@ import io.castellan.zk.protocol.data.StatPersisted;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the nodes of a snapshot, and by the way finds out whether it can be read. */
+/** Counts the nodes of a snapshot. Running it also verifies that the snapshot is readable. */
 final class NodeCount implements SnapshotVisitor {
   private long nodes;
 

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Stock's {@code PurgeTxnLog}: deletes old snapshots, and the logs that none of the others needs.
- * It may run beside the server.
+ * The equivalent of Apache ZooKeeper's {@code PurgeTxnLog}: deletes old snapshots and the logs that
+ * no retained snapshot needs. It is safe to run while the server is up.
  */
 public final class PurgeTool {
   private static final int EXIT_FAILED = 1;
@@ -31,7 +31,7 @@ public final class PurgeTool {
   /**
    * Runs the tool.
    *
-   * @return 0 when done, 1 when the arguments are wrong or a file cannot be deleted
+   * @return 0 on success, 1 for invalid arguments or if a file cannot be deleted
    */
   public static int run(List<String> arguments, PrintStream out, PrintStream err) {
     if (arguments.contains("-h") || arguments.contains("--help")) {
@@ -72,7 +72,7 @@ public final class PurgeTool {
     }
   }
 
-  /** A directory that no server has used yet has nothing to purge. */
+  /** Returns whether the directory exists and is not empty. An unused one has nothing to purge. */
   private static boolean isThere(Path version2) throws IOException {
     if (!Files.isDirectory(version2)) {
       return false;

@@ -14,14 +14,14 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a log as they stand there, right or wrong: unlike a server's own reader, this one
- * hands out what a checksum does not fit.
+ * Reads the entries of a transaction log as they are. Unlike the server's reader, it also returns
+ * entries with a bad checksum.
  */
 final class RawLog implements AutoCloseable {
   private static final int EXIT_CANNOT_READ = 1;
   private static final int EXIT_NO_LOG = 2;
 
-  /** No entry is longer, whatever a damaged length says. */
+  /** An upper bound on the entry size, in case a length field is corrupt. */
   private static final int MAX_ENTRY = 1 << 30;
 
   private final Path path;
@@ -52,10 +52,10 @@ final class RawLog implements AutoCloseable {
   }
 
   /**
-   * An entry.
+   * A log entry.
    *
-   * @param position where it begins
-   * @param checksum as it stands there
+   * @param position its position in the file
+   * @param checksum the stored checksum
    */
   record Entry(long position, long checksum, byte[] blob) {
     boolean isIntact() {
@@ -78,11 +78,11 @@ final class RawLog implements AutoCloseable {
   }
 
   /**
-   * Returns the next entry, or null where the log ends: at the end of the file, at room that was
-   * made in advance, or within an entry that was not written to its end.
+   * Returns the next entry, or null at the end of the file, at preallocated space or at a partially
+   * written entry.
    *
-   * @throws ToolException if an entry is complete but for the mark at its end, or if what looks
-   *     like the end has a whole entry behind it, which a copy of the log would silently lack
+   * @throws ToolException if an entry lacks its end byte, or if a valid entry follows the apparent
+   *     end and would be silently missing from a copy
    */
   @Nullable Entry next() throws ToolException {
     try {
@@ -117,9 +117,9 @@ final class RawLog implements AutoCloseable {
     if (behind >= 0) {
       throw new ToolException(
           EXIT_CANNOT_READ,
-          "Damaged at position %d of %s: entry length %d, and a whole entry follows at position %d;"
+          "Damaged at position %d of %s: entry length %d is invalid, but a valid entry follows at position %d;"
                   .formatted(position, path, length, behind)
-              + " the last transaction before it is 0x%x".formatted(lastZxid));
+              + " the last valid transaction before the damage is 0x%x".formatted(lastZxid));
     }
   }
 
@@ -140,7 +140,7 @@ final class RawLog implements AutoCloseable {
     if (in.readInt() != LogFormat.MAGIC) {
       throw new ToolException(EXIT_NO_LOG, "Invalid magic number for " + path.getFileName());
     }
-    in.readInt(); // every release reads whatever version stands here
+    in.readInt(); // every release ignores the version
     return in.readLong();
   }
 

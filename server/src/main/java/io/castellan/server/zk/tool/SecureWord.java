@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Asks a server that has only a port for TLS by a four-letter word, for {@code zkServer.sh status}.
- * The JVM has the properties of a stock client ({@code zookeeper.ssl.keyStore.location} and its
- * like).
+ * Sends a four-letter word to a server that has only a TLS port, for {@code zkServer.sh status}. It
+ * is configured by Apache ZooKeeper's client properties, such as {@code
+ * zookeeper.ssl.keyStore.location}.
  */
 public final class SecureWord {
   private static final int TIMEOUT_MS = 10_000;
@@ -22,9 +22,9 @@ public final class SecureWord {
   private SecureWord() {}
 
   /**
-   * Prints the answer, or in one line why there is none.
+   * Prints the response, or a one-line error.
    *
-   * @param words host, port, and the word
+   * @param words the host, the port and the four-letter word
    * @return the exit code
    */
   public static int run(List<String> words, PrintStream out, PrintStream err) {

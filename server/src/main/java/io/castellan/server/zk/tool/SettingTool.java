@@ -8,14 +8,17 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Prints a value of a zoo.cfg for the scripts, which parse only plain files themselves. */
+/**
+ * Prints one value from a zoo.cfg for the shell scripts, which can parse only simple files
+ * themselves.
+ */
 public final class SettingTool {
   private static final int EXIT_CONFIG = 2;
 
   private SettingTool() {}
 
   /**
-   * Prints the value in the encoding of file names, or in one line why there is none.
+   * Prints the value in the platform's file name encoding, or a one-line error.
    *
    * @param words the file and the key
    * @return the exit code

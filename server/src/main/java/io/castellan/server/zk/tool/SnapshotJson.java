@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints the nodes of a snapshot as nested lists, in the form that ncdu and its like show sizes of
- * directories from: a node with children is a list that begins with itself.
+ * Prints the nodes of a snapshot in ncdu's JSON format, where a node with children is a list that
+ * starts with the node itself.
  *
- * <p>A snapshot has parents before their children and children behind one another, so the nesting
- * follows from how deep each node's path is, once it is known whether the next one is deeper.
+ * <p>A snapshot is in depth-first order, so the nesting follows from the depth of each path and of
+ * the next one.
  */
 final class SnapshotJson implements SnapshotVisitor {
   private static final int FIRST_INODE = 1001;
@@ -24,7 +24,9 @@ final class SnapshotJson implements SnapshotVisitor {
   private int inode = FIRST_INODE;
 
   /**
-   * @param timestampMs the wall clock, which the head of the output tells
+   * Creates the printer.
+   *
+   * @param timestampMs the wall-clock time to print in the header
    */
   SnapshotJson(PrintStream out, long timestampMs) {
     this.out = out;
@@ -61,7 +63,7 @@ final class SnapshotJson implements SnapshotVisitor {
     out.print("]");
   }
 
-  /** Prints the node that is held, now that it is known how deep the next one is. */
+  /** Prints the pending node, now that the depth of the next one is known. */
   private void put(int nextDepth) {
     if (held == null) {
       return;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Prints the nodes of a snapshot with their stats, then its sessions. */
 final class SnapshotListing implements SnapshotVisitor {
-  /** As stock prints it, whatever the machine's language. */
+  /** Apache ZooKeeper's date format, independent of the locale. */
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("EEE MMM dd HH:mm:ss zzz yyyy", Locale.US);
 
@@ -26,11 +26,13 @@ final class SnapshotListing implements SnapshotVisitor {
   private final Map<Long, Integer> sessionTimeoutsMs = new LinkedHashMap<>();
   private final Map<Long, Integer> ephemeralCounts = new LinkedHashMap<>();
 
-  /** The snapshot's, or that of a later transaction of which something is in it. */
+  /** The snapshot's zxid, or a later one that a fuzzy snapshot partly contains. */
   private long lastZxid;
 
   /**
-   * @param withContent whether the data is printed, or only its length
+   * Creates the printer.
+   *
+   * @param withContent whether to print each node's data instead of its length
    */
   SnapshotListing(PrintStream out, boolean withContent) {
     this.out = out;

@@ -10,7 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Stock's {@code SnapshotFormatter}: prints the nodes and sessions of a snapshot, or their JSON.
+ * The equivalent of Apache ZooKeeper's {@code SnapshotFormatter}: prints a snapshot's nodes and
+ * sessions as text, or its nodes as JSON.
  */
 public final class SnapshotTool {
   private static final int EXIT_USAGE = 2;
@@ -28,9 +29,8 @@ public final class SnapshotTool {
   /**
    * Runs the tool.
    *
-   * @param nowMs the wall clock, milliseconds since 1970
-   * @return 0 when done, 2 when the arguments are wrong or the file is not there, 1 when it cannot
-   *     be read
+   * @param nowMs milliseconds since the Unix epoch
+   * @return 0 on success, 2 for invalid arguments or a missing file, 1 if the file cannot be read
    */
   public static int run(List<String> arguments, long nowMs, PrintStream out, PrintStream err) {
     if (arguments.equals(List.of("-h")) || arguments.equals(List.of("--help"))) {
@@ -62,16 +62,16 @@ public final class SnapshotTool {
   private static void list(Path file, boolean content, PrintStream out) throws ToolException {
     NodeCount count = new NodeCount();
     read(file, count);
-    // Stock keeps its root under two paths and counts both.
+    // Apache ZooKeeper stores the root under two paths and counts both.
     out.printf("ZNode Details (count=%d):%n", count.nodes() + 1);
     read(file, new SnapshotListing(out, content));
   }
 
   /**
-   * Shows a snapshot to a visitor.
+   * Reads a snapshot into a visitor.
    *
-   * @throws ToolException when there is no such file, or it is not whole
-   * @throws StorageException when it cannot be read
+   * @throws ToolException if the file is missing or corrupt
+   * @throws StorageException if it cannot be read
    */
   static void read(Path file, SnapshotVisitor visitor) throws ToolException {
     if (!Files.isRegularFile(file)) {
@@ -84,7 +84,8 @@ public final class SnapshotTool {
           LONGEST_VALUE_BYTES,
           System::nanoTime);
     } catch (JuteException e) {
-      throw new ToolException(EXIT_FAILED, file + ": not a whole snapshot: " + e.getMessage());
+      throw new ToolException(
+          EXIT_FAILED, file + ": corrupt or incomplete snapshot: " + e.getMessage());
     }
   }
 }

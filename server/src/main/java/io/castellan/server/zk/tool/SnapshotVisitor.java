@@ -4,7 +4,7 @@ import io.castellan.server.zk.store.TreeSink;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 
-/** Sees the sessions and nodes of one snapshot go by, and keeps none of them. */
+/** A tree sink that streams over the sessions and nodes of one snapshot without building a tree. */
 interface SnapshotVisitor extends TreeSink {
   @Override
   default void beginLoad(long zxid) {}
@@ -20,6 +20,6 @@ interface SnapshotVisitor extends TreeSink {
 
   @Override
   default void replay(LoggedTxn txn) {
-    throw new IllegalStateException("a snapshot has no transactions");
+    throw new IllegalStateException("A snapshot visitor cannot replay transactions");
   }
 }

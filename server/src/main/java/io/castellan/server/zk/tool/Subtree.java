@@ -1,6 +1,9 @@
 package io.castellan.server.zk.tool;
 
-/** A node of a snapshot with the sums of all that is below it. Complete once the next one began. */
+/**
+ * A snapshot node with the totals of its subtree. The totals are final once the reader has left the
+ * subtree.
+ */
 final class Subtree {
   private final String path;
   private final int depth;
@@ -8,9 +11,11 @@ final class Subtree {
   private long bytes;
 
   /**
-   * @param path of the node; the root's is {@code /}
-   * @param depth how many nodes stand above it
-   * @param bytes of its own data
+   * Creates the totals for a node.
+   *
+   * @param path the node's path; {@code /} for the root
+   * @param depth the number of its ancestors
+   * @param bytes the size of its own data
    */
   Subtree(String path, int depth, long bytes) {
     this.path = path;
@@ -18,7 +23,7 @@ final class Subtree {
     this.bytes = bytes;
   }
 
-  /** Counts a child, which is complete. */
+  /** Adds the final totals of a child. */
   void add(Subtree child) {
     descendants += 1 + child.descendants;
     bytes += child.bytes;
@@ -32,12 +37,11 @@ final class Subtree {
     return depth;
   }
 
-  /** How many nodes are below it. */
   long descendants() {
     return descendants;
   }
 
-  /** Of its data and that of all nodes below it. */
+  /** Returns the data size of this node and all its descendants. */
   long bytes() {
     return bytes;
   }

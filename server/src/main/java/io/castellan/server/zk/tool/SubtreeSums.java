@@ -10,11 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sums up a snapshot node by node, and keeps those of interest.
+ * Computes subtree totals while a snapshot is read, and keeps the nodes that pass a filter.
  *
- * <p>A snapshot has parents before their children and children behind one another, so a node is
- * complete when the next one is not below it. One that is not kept is the last in the list by then,
- * since nothing below it was kept either.
+ * <p>A snapshot is in depth-first order, so a subtree is complete when the next node lies outside
+ * it. A rejected node is then the last in the list, because its descendants were rejected too.
  */
 final class SubtreeSums implements SnapshotVisitor {
   private final String start;
@@ -23,15 +22,18 @@ final class SubtreeSums implements SnapshotVisitor {
   private final List<Subtree> subtrees = new ArrayList<>();
 
   /**
-   * @param start the path of the topmost node; its depth is 0
-   * @param kept asked when a node is complete; if it says no, it must have said so of all below
+   * Creates the collector.
+   *
+   * @param start the path of the topmost node, which has depth 0
+   * @param kept tested on each complete subtree; if it rejects a node it must have rejected all of
+   *     its descendants
    */
   SubtreeSums(String start, Predicate<Subtree> kept) {
     this.start = start;
     this.kept = kept;
   }
 
-  /** What was kept, parents before their children. */
+  /** Returns the retained nodes, parents before children. */
   List<Subtree> subtrees() {
     return subtrees;
   }
@@ -65,7 +67,7 @@ final class SubtreeSums implements SnapshotVisitor {
     }
   }
 
-  /** How many levels a node lies below the root. */
+  /** Returns the depth of a path below the root. */
   static int levels(String path) {
     return path.equals("/") ? 0 : (int) path.chars().filter(c -> c == '/').count();
   }

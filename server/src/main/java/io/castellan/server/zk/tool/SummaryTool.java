@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Stock's {@code SnapshotRecursiveSummary}: how many nodes and bytes of data lie below each node
- * that has children.
+ * The equivalent of Apache ZooKeeper's {@code SnapshotRecursiveSummary}: prints the descendant
+ * count and data size of each node that has children.
  */
 public final class SummaryTool {
   private static final int EXIT_USAGE = 2;
@@ -15,8 +15,8 @@ public final class SummaryTool {
   private static final String USAGE =
       """
       USAGE: SnapshotRecursiveSummary snapshot_file starting_node max_depth
-             starting_node: the path of the node to begin at
-             max_depth: how many levels below it are printed; 0 for all. All are counted.
+             starting_node: the path of the node to start from
+             max_depth: the number of levels to print, 0 for all. Totals include every level.
       """;
 
   private SummaryTool() {}
@@ -24,8 +24,8 @@ public final class SummaryTool {
   /**
    * Runs the tool.
    *
-   * @return 0 when done, 2 when the arguments are wrong or the file is not there, 1 when it cannot
-   *     be read or has no such node
+   * @return 0 on success, 2 for invalid arguments or a missing file, 1 if the file cannot be read
+   *     or lacks the starting node
    */
   public static int run(List<String> arguments, PrintStream out, PrintStream err) {
     if (arguments.equals(List.of("-h")) || arguments.equals(List.of("--help"))) {
@@ -49,7 +49,7 @@ public final class SummaryTool {
           SnapshotTool.read(Path.of(arguments.get(0)), sums);
           if (sums.subtrees().isEmpty()) {
             throw new ToolException(
-                EXIT_FAILED, "starting_node: " + start + " (expected: a node of the snapshot)");
+                EXIT_FAILED, "starting_node: " + start + " does not exist in the snapshot");
           }
           print(sums.subtrees(), out);
         },

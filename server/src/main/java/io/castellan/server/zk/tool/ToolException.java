@@ -1,6 +1,6 @@
 package io.castellan.server.zk.tool;
 
-/** What ends a tool early, with the exit code and the line that say why. */
+/** Ends a command-line tool with an exit code and an error message. */
 final class ToolException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command line of the log tool. Short options may share a dash, as in {@code -rvy}; the file
- * may stand anywhere.
+ * The command-line options of the transaction log tool. Short options may be combined, as in {@code
+ * -rvy}, and the file may appear in any position.
  */
 record TxnLogOptions(
     Path file,
@@ -21,8 +21,8 @@ record TxnLogOptions(
       usage: TxnLogToolkit [-dhrvyc] <txn_log_file_name> (-z <zxid>)
        -c,--chop         Write the log up to a zxid to a new file, <name>.chopped<zxid>
        -d,--dump         Print all entries of the log (this is the default)
-       -h,--help         Print this
-       -r,--recover      Write the log to a new file, <name>.fixed, with checksums that fit
+       -h,--help         Print this help
+       -r,--recover      Write the log to a new file, <name>.fixed, with corrected checksums
        -v,--verbose      With -r: print all entries, not only those with a wrong checksum
        -y,--yes          With -r: correct all checksums without asking
        -z,--zxid <arg>   With -c: the last zxid to keep, decimal or 0x...
@@ -31,7 +31,9 @@ record TxnLogOptions(
   private static final int EXIT_USAGE = 1;
 
   /**
-   * @throws ToolException with what is wrong and how it should be
+   * Parses the arguments.
+   *
+   * @throws ToolException with the error and the usage text
    */
   static TxnLogOptions parse(List<String> arguments) throws ToolException {
     Parser parser = new Parser();
@@ -41,7 +43,7 @@ record TxnLogOptions(
     return parser.options();
   }
 
-  /** Returns a path beside the file. */
+  /** Returns the file's path with a suffix appended. */
   Path sibling(String suffix) {
     return file.resolveSibling(file.getFileName() + suffix);
   }
@@ -59,7 +61,7 @@ record TxnLogOptions(
     private boolean yes;
     private boolean chop;
 
-    /** Returns how many further words it has used. */
+    /** Parses one argument and returns the number of following arguments that it consumed. */
     int take(String word, @Nullable String next) throws ToolException {
       if (word.equals("-z") || word.equals("--zxid")) {
         if (next == null) {
@@ -85,7 +87,7 @@ record TxnLogOptions(
     private void set(String option, String word) throws ToolException {
       switch (option) {
         case "-c", "--chop" -> chop = true;
-        case "-d", "--dump" -> {} // what is done anyway
+        case "-d", "--dump" -> {} // the default mode
         case "-h", "--help" -> help = true;
         case "-r", "--recover" -> recover = true;
         case "-v", "--verbose" -> verbose = true;
@@ -96,10 +98,10 @@ record TxnLogOptions(
 
     TxnLogOptions options() throws ToolException {
       if (file == null && !help) {
-        throw wrong("No file");
+        throw wrong("Missing transaction log file");
       }
       if (chop && zxid == null) {
-        throw wrong("-c without -z");
+        throw wrong("Option -c requires -z <zxid>");
       }
       return new TxnLogOptions(
           Path.of(file == null ? "" : file),

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Stock's {@code TxnLogToolkit}: prints a log, corrects its checksums, or cuts it at a zxid. */
+/**
+ * The equivalent of Apache ZooKeeper's {@code TxnLogToolkit}: prints a transaction log, fixes its
+ * checksums, or truncates a copy of it at a zxid.
+ */
 public final class TxnLogTool {
   private static final int EXIT_FAILED = 1;
 
@@ -26,9 +29,8 @@ public final class TxnLogTool {
   /**
    * Runs the tool.
    *
-   * @param in answers, when it asks whether to correct an entry
-   * @return 0 when done, 2 when the file is not a log, 1 for everything else that keeps it from
-   *     being done
+   * @param in the user's responses to the prompts for fixing entries
+   * @return 0 on success, 2 if the file is not a transaction log, 1 for any other failure
    */
   public static int run(
       List<String> arguments, BufferedReader in, PrintStream out, PrintStream err) {
@@ -96,7 +98,7 @@ public final class TxnLogTool {
     tellEnd(count);
   }
 
-  /** The checksum to write: the right one, unless somebody wants to keep a wrong one. */
+  /** Returns the checksum to write: the correct one, unless the user declines the fix. */
   private long checksumFor(RawLog.Entry entry) throws ToolException, IOException {
     if (entry.isIntact()) {
       return entry.checksum();
@@ -119,7 +121,8 @@ public final class TxnLogTool {
       out.flush();
       String line = in.readLine();
       if (line == null) {
-        throw new ToolException(EXIT_FAILED, "Recovery aborted: no answer.");
+        throw new ToolException(
+            EXIT_FAILED, "Recovery aborted: no input at the prompt. Use -y to fix all entries.");
       }
       String answer = line.strip().toLowerCase(Locale.ROOT);
       if (answer.startsWith("y")) {
@@ -132,7 +135,10 @@ public final class TxnLogTool {
     }
   }
 
-  /** Keeps what is not after the zxid; the log has to reach that far, or nothing would be cut. */
+  /**
+   * Copies the transactions up to and including the zxid. Fails if the log does not contain that
+   * zxid.
+   */
   private void chop() throws ToolException {
     try (RawLog log = new RawLog(options.file())) {
       tellHeader(log);

@@ -24,14 +24,12 @@ import java.text.DateFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A line for a transaction of the log, as stock's tool prints it. */
+/** Formats a logged transaction as one line, as Apache ZooKeeper's TxnLogToolkit does. */
 final class TxnText {
   private final DateFormat dates =
       DateFormat.getDateTimeInstance(DateFormat.SHORT, DateFormat.LONG);
 
-  /**
-   * @param blob a header and a transaction, which may be damaged
-   */
+  /** Formats a serialized header and transaction, which may be corrupt. */
   String of(byte[] blob) {
     JuteReader reader = new JuteReader(Unpooled.wrappedBuffer(blob), Integer.MAX_VALUE);
     try {
@@ -89,7 +87,7 @@ final class TxnText {
     } else if (txn instanceof MultiTxn t) {
       return String.join(";", t.parts().stream().map(TxnText::text).toList());
     }
-    throw new IllegalStateException("transaction: " + txn.getClass());
+    throw new IllegalStateException("Unknown transaction type " + txn.getClass());
   }
 
   private static String text(MultiTxn.Part part) {
@@ -106,7 +104,7 @@ final class TxnText {
     return String.join(",", List.of(values).stream().map(Object::toString).toList());
   }
 
-  /** {@code createSession} for CREATE_SESSION. */
+  /** Returns Apache ZooKeeper's name for an opcode, such as {@code createSession}. */
   private static String opName(int type) {
     OpCode op = OpCode.fromCode(type);
     return switch (op == null ? OpCode.NOTIFICATION : op) {

@@ -4,16 +4,15 @@ import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.io.PrintStream;
 
-/** What a tool does once it is told how. */
+/** The body of a command-line tool. */
 @FunctionalInterface
 interface Work {
   void run() throws ToolException, IOException;
 
   /**
-   * Does it; what keeps it from being done is told in one line.
+   * Runs the action and prints any failure as one line.
    *
-   * @return the exit code: 0 when done, that of a {@link ToolException}, and 1 for what the disk
-   *     does
+   * @return 0 on success, the exit code of a {@link ToolException}, or 1 for an I/O error
    */
   static int exitCode(Work work, PrintStream out, PrintStream err) {
     try {

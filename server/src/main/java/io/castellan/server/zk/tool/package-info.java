@@ -1,18 +1,16 @@
 /**
- * What an operator looks into and repairs a stopped server's files with: the log and snapshot tools
- * of stock, with their arguments, their output and their exit codes.
+ * Command-line tools for inspecting and repairing a stopped server's files. They match the
+ * arguments, output and exit codes of Apache ZooKeeper's log and snapshot tools.
  *
- * <p>Each tool is a function of its arguments and its three streams, and returns an exit code. None
- * of them builds a tree or holds more of a file than one entry, so that they work where the server
- * no longer does: on a small machine, on a file of any size, on one that is damaged. Only what
- * compares two snapshots has to remember the paths of one.
+ * <p>Each tool is a function of its arguments and three streams that returns an exit code. None
+ * builds a data tree or holds more than one entry of a file in memory, so they work on small
+ * machines and on huge or corrupt files. Only the snapshot comparer keeps the paths in memory.
  *
- * <p>What looks wrong and is right: the parts of a multi are shown as the bytes that they are in
- * the log, because scripts that search stock's output expect them so; a snapshot is read twice,
- * because the number of its nodes stands in front of them, and because a damaged one is then told
- * before anything is printed. What is not as in stock: a log is never chopped to a file that
- * exists, and an entry that cannot be understood is named and passed over, where stock ends with a
- * stack trace.
+ * <p>Surprising decisions: the operations of a multi are printed as raw bytes, because scripts that
+ * search Apache ZooKeeper's output expect that. A snapshot is read twice, because the node count is
+ * printed first and so that corruption is reported before any output. Differences from Apache
+ * ZooKeeper: chopping never overwrites an existing file, and an undecodable entry is reported and
+ * skipped instead of ending with a stack trace.
  */
 @NullMarked
 package io.castellan.server.zk.tool;

@@ -353,7 +353,7 @@ final class ZabServer implements Host.Program {
     } else if (step instanceof Step.Leave leave) {
       leave(leave.why());
     } else if (step instanceof Step.LeaveAsStranger stranger) {
-      leave("the leader is in epoch " + stranger.epoch());
+      leave("the leader has stale epoch " + stranger.epoch());
     } else if (step instanceof Step.SearchLog search) {
       host.after(
           disk.writeMs(),
@@ -546,7 +546,7 @@ final class ZabServer implements Host.Program {
   private void goOnWith(long leader) {
     world.ledger.handovers++;
     leave(
-        "server " + leader + " leads in the new configuration",
+        "a reconfig designated server " + leader + " as the leader",
         () -> {
           Election current = Objects.requireNonNull(election);
           term++;

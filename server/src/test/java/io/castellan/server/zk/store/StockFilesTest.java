@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Files that stock classes write are read here, and files that are written here are read by stock
- * classes.
+ * Checks that Castellan reads the logs and snapshots that Apache ZooKeeper's classes write, and the
+ * reverse.
  */
 class StockFilesTest {
   @TempDir Path directory;
@@ -54,7 +54,7 @@ class StockFilesTest {
   }
 
   @Test
-  void writesTheSameLogAsStockByteForByte() throws Exception {
+  void writesLogByteIdenticalToApache() throws Exception {
     List<LoggedTxn> txns = LongStream.rangeClosed(1, 30).mapToObj(LogFiles::create).toList();
     Path stock = Files.createDirectories(directory.resolve("stock"));
     FileTxnLog stockLog = new FileTxnLog(stock.toFile());
@@ -68,14 +68,14 @@ class StockFilesTest {
     try (TxnLog log =
         new TxnLog(layout, TxnLogSettings.STOCK, System::nanoTime, new ZooKeeperMetrics().log())) {
       txns.forEach(log::append);
-      log.force(); // all on one page, where nothing bears a mark
+      log.force(); // the batch fits on one page, so no entry has a marker
     }
     assertEquals(-1, Files.mismatch(stock.resolve("log.1"), layout.log(1)));
     assertEquals(67_108_880, Files.size(layout.log(1)));
   }
 
   @Test
-  void stockReadsALogWrittenHereOverSeveralFiles() throws Exception {
+  void apacheReadsCastellanLogAcrossSeveralFiles() throws Exception {
     TxnLogSettings small = new TxnLogSettings(4096, 20_000, true, 1000);
     try (TxnLog log = new TxnLog(layout, small, System::nanoTime, new ZooKeeperMetrics().log())) {
       for (long zxid = 1; zxid <= 500; zxid++) {
@@ -100,7 +100,7 @@ class StockFilesTest {
   }
 
   @Test
-  void readsAndRewritesAStockSnapshotByteForByte() throws Exception {
+  void rewritesApacheSnapshotByteForByte() throws Exception {
     DataTree tree = stockTree();
     Map<Long, Integer> sessions = new HashMap<>(Map.of(5L, 30_000));
     Path stock = Files.createDirectories(directory.resolve("stock")).resolve("snapshot.9");
@@ -120,7 +120,7 @@ class StockFilesTest {
 
   @ParameterizedTest
   @EnumSource(SnapshotCompression.class)
-  void stockReadsASnapshotWrittenHere(SnapshotCompression compression) throws Exception {
+  void apacheReadsCastellanSnapshot(SnapshotCompression compression) throws Exception {
     RecordingSink sink = snapshotOfStock();
     Path ours = SnapshotWriter.write(layout, sink, new SnapshotSettings(true, true, compression));
     DataTree read = new DataTree();
@@ -137,7 +137,7 @@ class StockFilesTest {
 
   @ParameterizedTest
   @EnumSource(SnapshotCompression.class)
-  void readsAStockSnapshotThatIsCompressed(SnapshotCompression compression) throws Exception {
+  void readsCompressedApacheSnapshot(SnapshotCompression compression) throws Exception {
     Path stock =
         Files.createDirectories(directory.resolve("stock"))
             .resolve("snapshot.9" + compression.suffix());
@@ -159,7 +159,7 @@ class StockFilesTest {
   }
 
   @Test
-  void readsTheShorterFormsOfOlderReleases() throws Exception {
+  void readsSnapshotsWithoutTrailersOfNewerReleases() throws Exception {
     RecordingSink sink = snapshotOfStock();
     for (SnapshotSettings form :
         List.of(
@@ -173,7 +173,7 @@ class StockFilesTest {
   }
 
   @Test
-  void readsEntriesWithoutADigest() {
+  void readsLogEntriesWithoutDigest() {
     LoggedTxn with = LogFiles.create(1);
     try (TxnLog log =
         new TxnLog(layout, TxnLogSettings.STOCK, System::nanoTime, new ZooKeeperMetrics().log())) {
@@ -198,8 +198,8 @@ class StockFilesTest {
   }
 
   /**
-   * With null for an open list: stock gives one that is written out a place in the table, which it
-   * need not have.
+   * Builds an Apache tree. Open ACLs are passed as null, because Apache ZooKeeper would otherwise
+   * give them an unnecessary entry in the ACL table.
    */
   private static DataTree stockTree() throws Exception {
     DataTree tree = new DataTree();
@@ -209,13 +209,13 @@ class StockFilesTest {
     tree.createNode("/a/\u00fc", new byte[0], ZooDefs.Ids.READ_ACL_UNSAFE, 5, 2, 3, 3000);
     tree.createNode("/big", new byte[300_000], null, 0, 1, 4, 4000);
     tree.setData("/a", data, 1, 5, 5000);
-    // Only a transaction that is processed leaves a digest.
+    // Only a processed transaction records a digest.
     tree.processTxn(
         new TxnHeader(5, 1, 9, 9000, OpCode.SET_DATA.code()), new SetDataTxn("/a", data, 2));
     return tree;
   }
 
-  /** A stock tree holds its root under two paths. */
+  /** Apache ZooKeeper's tree stores the root under two paths. */
   private static int nodeCount(DataTree tree) {
     return tree.getNodeCount() - 1;
   }

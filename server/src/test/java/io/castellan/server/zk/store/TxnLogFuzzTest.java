@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * ZooKeeper transaction logs, replayed into a tree. The only permitted failure is a {@link
- * StorageException}, and a log that was recovered once gives the same tree the next time.
+ * Fuzzes ZooKeeper transaction logs by replaying them into a tree. The only permitted failure is a
+ * {@link StorageException}, and a second recovery of the same log must give the same tree.
  *
  * <p>Input: the file.
  */
@@ -67,7 +67,8 @@ class TxnLogFuzzTest implements FuzzTarget {
       if (length < 0 || length > log.capacity() - at - LogFormat.OVERHEAD_BYTES) {
         return;
       }
-      // An Adler-32 has 32 bits: a mutation of the upper half leaves a checksum that is wrong.
+      // An Adler-32 has 32 bits, so a mutation in the upper half of the field is left as a bad
+      // checksum.
       if (length > 0 && log.getInt(at) == 0) {
         log.setLong(at, LogFormat.checksum(log.slice(at + LogFormat.PREFIX_BYTES, length)));
       }

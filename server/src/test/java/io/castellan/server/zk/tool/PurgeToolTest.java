@@ -16,12 +16,12 @@ import org.apache.zookeeper.server.PurgeTxnLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The purge tool beside stock's own, on directories that hold the same names. */
+/** Compares the purge tool with Apache ZooKeeper's on directories with the same file names. */
 class PurgeToolTest {
   @TempDir Path directory;
 
   @Test
-  void removesWhatStockRemoves() throws Exception {
+  void deletesSameFilesAsApache() throws Exception {
     for (boolean separate : new boolean[] {false, true}) {
       Path stock = fill("stock" + separate, separate);
       Path ours = fill("ours" + separate, separate);
@@ -38,12 +38,15 @@ class PurgeToolTest {
       assertEquals(files(stock), files(ours));
       assertEquals(lines(expected, stock), lines(output.out(), ours));
       assertTrue(lines(output.out(), ours).size() == 5, output.out());
-      assertEquals("", run(0, ours.resolve(logs).toString(), "-n", "3").out(), "nothing is left");
+      assertEquals(
+          "",
+          run(0, ours.resolve(logs).toString(), "-n", "3").out(),
+          "a second run deletes nothing");
     }
   }
 
   @Test
-  void saysWhatIsWrong() {
+  void reportsInvalidArguments() {
     String there = directory.toString();
     assertTrue(run(1, there, "-n", "2").err().startsWith("count should be greater than"));
     assertTrue(run(1, there, "-n", "x").err().startsWith("'x' can not be parsed to integer."));
@@ -53,7 +56,7 @@ class PurgeToolTest {
       assertTrue(run(1, wrong.toArray(new String[0])).err().startsWith("Usage:"));
     }
     assertTrue(run(0, "--help").out().startsWith("Usage:"));
-    assertEquals("", run(0, there, "-n", "3").out(), "no server has been here");
+    assertEquals("", run(0, there, "-n", "3").out(), "an unused directory has nothing to purge");
   }
 
   private static Output run(int exitCode, String... arguments) {
@@ -76,7 +79,7 @@ class PurgeToolTest {
     Files.write(
         snapshots.resolve("snapshot.e.snappy"),
         "\u0082SNAPPY\0abcdef".getBytes(StandardCharsets.ISO_8859_1));
-    Files.createFile(snapshots.resolve("snapshot.f")); // a crash left this
+    Files.createFile(snapshots.resolve("snapshot.f")); // left over from a crash
     Files.writeString(snapshots.resolve("snapshot.10"), "and this, which has begun");
     for (String log : List.of("1", "4", "7", "a", "d")) {
       Files.createFile(logs.resolve("log." + log));
@@ -91,11 +94,11 @@ class PurgeToolTest {
     }
   }
 
-  /** The lines but for the times, in no order. */
+  /** Returns the set of "Removing" lines without their timestamps. */
   private static Set<String> lines(String output, Path top) {
     return output
         .lines()
-        .filter(line -> line.startsWith("Removing")) // stock's log is in between
+        .filter(line -> line.startsWith("Removing")) // skip Apache ZooKeeper's log lines
         .map(line -> line.replace(top.toString(), "").replaceAll("file: .*\t", "file: "))
         .collect(Collectors.toCollection(TreeSet::new));
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snapshot tool beside stock's own, on a snapshot of stock's. */
+/** Compares the snapshot formatter with Apache ZooKeeper's on a snapshot that Apache wrote. */
 class SnapshotToolTest {
   @TempDir Path directory;
   private Path snapshot = Path.of("");
@@ -43,16 +43,17 @@ class SnapshotToolTest {
   }
 
   @Test
-  void listsWhatStockLists() throws Exception {
-    assertEquals("Last zxid: 0x123456789abcdef", lastLine(listsWhatStockLists(false)));
+  void textOutputMatchesApache() throws Exception {
+    assertEquals("Last zxid: 0x123456789abcdef", lastLine(assertListingMatchesApache(false)));
     snapshot = Files.copy(snapshot, directory.resolve("snapshot.223456789abcdef"));
-    assertEquals("Last zxid: 0x223456789abcdef", lastLine(listsWhatStockLists(true)));
+    assertEquals("Last zxid: 0x223456789abcdef", lastLine(assertListingMatchesApache(true)));
   }
 
-  private String listsWhatStockLists(boolean content) throws Exception {
+  private String assertListingMatchesApache(boolean content) throws Exception {
     String stock =
         StockOutput.of(() -> new SnapshotFormatter().run(snapshot.toString(), content, false));
-    stock = stock.substring(stock.indexOf("ZNode Details")); // what comes before is its log
+    // skip Apache ZooKeeper's log lines
+    stock = stock.substring(stock.indexOf("ZNode Details"));
     Output ours = content ? run(0, "-d", snapshot.toString()) : run(0, snapshot.toString());
     assertEquals(firstLine(stock), firstLine(ours.out()));
     assertEquals(blocks(stock), blocks(ours.out()));
@@ -60,12 +61,12 @@ class SnapshotToolTest {
   }
 
   @Test
-  void nestsWhatStockNests() throws Exception {
+  void jsonOutputMatchesApache() throws Exception {
     String stock =
         StockOutput.of(() -> new SnapshotFormatter().run(snapshot.toString(), false, true));
     stock = stock.substring(stock.indexOf("[1,0"));
     Output ours = run(0, "-json", snapshot.toString());
-    // Stock's children come in the order of a hash set, and their numbers with it.
+    // Apache ZooKeeper lists children in hash set order, which also affects their inode numbers.
     Pattern chance = Pattern.compile("\"(ino|timestamp)\":\\d+");
     assertEquals(
         new TreeSet<>(List.of(chance.matcher(stock).replaceAll("").split("[\\[\\]{},]+"))),
@@ -89,7 +90,7 @@ class SnapshotToolTest {
   }
 
   @Test
-  void saysWhatIsWrong() throws IOException {
+  void reportsInvalidArgumentsAndCorruptSnapshot() throws IOException {
     assertTrue(run(2).err().startsWith("USAGE"));
     assertTrue(run(2, "-x", "y").err().startsWith("USAGE"));
     assertTrue(run(2, "-d").err().startsWith("USAGE"));
@@ -99,7 +100,8 @@ class SnapshotToolTest {
     whole[100] ^= 1;
     Path broken = Files.write(directory.resolve("snapshot.2"), whole);
     Output refused = run(1, broken.toString());
-    assertTrue(refused.err().startsWith(broken + ": not a whole snapshot: "), refused.err());
+    assertTrue(
+        refused.err().startsWith(broken + ": corrupt or incomplete snapshot: "), refused.err());
     assertEquals("", refused.out());
   }
 
@@ -118,7 +120,7 @@ class SnapshotToolTest {
     return output.substring(0, output.indexOf('\n'));
   }
 
-  /** What stands between the separators, in no order; sessions are lines in no order, too. */
+  /** Returns the node blocks and session lines as a set, because their order is undefined. */
   private static Set<String> blocks(String output) {
     TreeSet<String> blocks = new TreeSet<>();
     for (String block : output.substring(output.indexOf('\n') + 1).split("----\n", -1)) {

@@ -4,9 +4,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
-/** What stock's classes, which know no other stream, print to standard output. */
+/** Captures the output of Apache ZooKeeper's tools, which print only to {@code System.out}. */
 final class StockOutput {
-  /** Something of stock's. */
+  /** A call to an Apache ZooKeeper tool. */
   interface Action {
     void run() throws Exception;
   }

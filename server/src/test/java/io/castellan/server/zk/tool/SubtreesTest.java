@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tools that sum up and compare snapshots beside stock's own, on snapshots of stock's. */
+/**
+ * Compares the snapshot summary and comparer tools with Apache ZooKeeper's on snapshots that Apache
+ * wrote.
+ */
 class SubtreesTest {
   @TempDir Path directory;
   private String before = "";
@@ -56,7 +59,7 @@ class SubtreesTest {
   }
 
   @Test
-  void sumsUpWhatStockSumsUp() throws Exception {
+  void summaryMatchesApache() throws Exception {
     for (String start : List.of("/", "/a", "/a/b/c", "/z/x")) {
       for (int depth = 0; depth < 4; depth++) {
         int maxDepth = depth;
@@ -70,13 +73,16 @@ class SubtreesTest {
     assertTrue(summary(0, after, "/", "1").out().startsWith(" /\n   children: 15\n   data: "));
   }
 
-  /** A node with its two sums; siblings come in the order of a hash set. */
+  /**
+   * Returns each node's block of totals as a set, because Apache ZooKeeper lists siblings in hash
+   * set order.
+   */
   private static Set<String> blocks(String output) {
     return new TreeSet<>(Arrays.asList(output.strip().split("\n(?=-* /)", -1)));
   }
 
   @Test
-  void findsTheDifferencesThatStockFinds() throws Exception {
+  void comparisonMatchesApache() throws Exception {
     for (List<String> thresholds :
         List.of(
             List.of("-b", "0", "-n", "0"),
@@ -88,7 +94,7 @@ class SubtreesTest {
   }
 
   @Test
-  void answersLikeStockWhenAsked() throws Exception {
+  void interactiveComparisonMatchesApache() throws Exception {
     List<String> asked = List.of("-b", "5", "-n", "1", "-i");
     comparesLikeStock(before, after, asked, "\n\n/a\n/gone\n/nowhere\n7\nx\n1\n\n\n\n\n\n\n\n");
   }
@@ -119,7 +125,7 @@ class SubtreesTest {
   }
 
   @Test
-  void sayWhatIsWrong() {
+  void reportsInvalidArguments() {
     assertTrue(summary(2).err().startsWith("USAGE"));
     assertTrue(summary(2, after, "/", "-1").err().startsWith("USAGE"));
     assertTrue(summary(2, "/none", "/", "0").err().contains("'/none' does not exist"));

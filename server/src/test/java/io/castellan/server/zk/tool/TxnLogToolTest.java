@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The log tool. What stock 3.9.6 prints of the same logs stands in resources; that the two agree on
- * a server's own logs is tested beside the original.
+ * Tests the transaction log tool. The expected output, recorded from Apache ZooKeeper 3.9.6, is in
+ * the test resources. The compatibility tests compare the two tools on real server logs.
  */
 class TxnLogToolTest {
   private static final byte[] DATA = "d\u0001\u00e9,x".getBytes(StandardCharsets.UTF_8);
@@ -100,7 +100,7 @@ class TxnLogToolTest {
   }
 
   @Test
-  void printsEveryKindOfTransactionAsStockDoes() throws IOException {
+  void printsEveryTransactionTypeLikeApache() throws IOException {
     String ours = run(0, "", log.toString()).out();
     assertEquals(stock("dump"), undated(ours));
     assertEquals(ours, run(0, "", "-d", log.toString()).out());
@@ -108,20 +108,20 @@ class TxnLogToolTest {
   }
 
   @Test
-  void correctsChecksums() throws IOException {
+  void fixesChecksums() throws IOException {
     Path broken = broken();
     Path fixed = sibling(broken, ".fixed");
     for (String how : List.of("ry", "rvy")) {
       String ours = run(0, "", "-" + how, broken.toString()).out();
       assertEquals(stock(how), undated(ours));
       assertFalse(run(0, "", fixed.toString()).out().contains("CRC"));
-      assertEquals(-1, mismatch(broken, fixed, 65, 73), "all but a checksum is as it was");
+      assertEquals(-1, mismatch(broken, fixed, 65, 73), "only the checksum changed");
       Files.delete(fixed);
     }
   }
 
   @Test
-  void asksBeforeItCorrects() throws IOException {
+  void promptsBeforeFixingChecksum() throws IOException {
     Path broken = broken();
     Path fixed = sibling(broken, ".fixed");
     for (String answers : List.of("y\n", "what\nYES\n", "n\n")) {
@@ -136,12 +136,12 @@ class TxnLogToolTest {
     }
     assertEquals("Recovery aborted.\n", run(0, "a\n", "-r", broken.toString()).err());
     assertFalse(Files.exists(fixed));
-    run(1, "", "-r", broken.toString()); // nobody answers
+    run(1, "", "-r", broken.toString()); // no input at the prompt
     assertFalse(Files.exists(fixed));
   }
 
   @Test
-  void neverWritesOverARecoveredFile() throws IOException {
+  void doesNotOverwriteExistingRecoveryFile() throws IOException {
     Path there = Files.writeString(sibling(log, ".fixed"), "keep");
     Output refused = run(1, "", "-r", log.toString());
     assertEquals("Recovery file " + there + " already exists or not writable\n", refused.err());
@@ -149,7 +149,7 @@ class TxnLogToolTest {
   }
 
   @Test
-  void chopsAtATransaction() throws IOException {
+  void chopsLogAtZxid() throws IOException {
     assertEquals(
         """
         ZooKeeper Transactional Log File with dbid 0 txnlog format version 2
@@ -157,33 +157,36 @@ class TxnLogToolTest {
         """,
         run(0, "", "-c", log.toString(), "-z", "0x5").out());
     Path chopped = sibling(log, ".chopped5");
-    assertEquals(Files.size(chopped), Files.mismatch(log, chopped), "the beginning of it");
+    assertEquals(
+        Files.size(chopped),
+        Files.mismatch(log, chopped),
+        "the chopped file is a prefix of the log");
     assertTrue(run(0, "", chopped.toString()).out().endsWith("EOF reached after 5 txns.\n"));
   }
 
   @Test
-  void chopsNothingWhereTheTransactionIsNot() {
+  void chopFailsWhenZxidIsNotInLog() {
     Output refused = run(1, "", "-c", "-z", "99", log.toString());
     assertTrue(refused.err().contains("no transaction 0x63 in it"), refused.err());
     assertFalse(Files.exists(sibling(log, ".chopped99")));
   }
 
   @Test
-  void tellsWhatIsWrongWithAFileOrAnArgument() throws IOException {
+  void reportsInvalidFilesAndArguments() throws IOException {
     assertEquals("File doesn't exist or not readable: /none\n", run(1, "", "/none").err());
     Path random = Files.writeString(directory.resolve("random"), "this is certainly not a log");
     assertEquals("Invalid magic number for random\n", run(2, "", random.toString()).err());
     Path tiny = Files.writeString(directory.resolve("tiny"), "x");
     assertTrue(run(1, "", tiny.toString()).err().contains("expected: a header of 16 bytes"));
     assertTrue(run(1, "", "-q", "x").err().startsWith("Unrecognized option: -q\nusage:"));
-    assertTrue(run(1, "").err().startsWith("No file\nusage:"));
-    assertTrue(run(1, "", "-c", "x").err().startsWith("-c without -z\nusage:"));
+    assertTrue(run(1, "").err().startsWith("Missing transaction log file\nusage:"));
+    assertTrue(run(1, "", "-c", "x").err().startsWith("Option -c requires -z <zxid>\nusage:"));
     assertTrue(run(1, "", "-c", "-z", "zz", "x").err().startsWith("zxid: zz (expected"));
     assertTrue(run(0, "", "--help").out().startsWith("usage: TxnLogToolkit"));
   }
 
   @Test
-  void readsALogThatEndsAnywhere() throws IOException {
+  void readsLogTruncatedAtAnyLength() throws IOException {
     byte[] whole = Files.readAllBytes(log);
     Path cut = directory.resolve("cut");
     for (int size = 16; size < 400; size++) {
@@ -193,7 +196,7 @@ class TxnLogToolTest {
   }
 
   @Test
-  void doesNotTakeADamagedLengthForTheEnd() throws IOException {
+  void doesNotMistakeCorruptLengthForEndOfLog() throws IOException {
     byte[] whole = Files.readAllBytes(log);
     Path damaged = directory.resolve("damaged");
     for (int bit : new int[] {7, 6, 0}) {
@@ -215,7 +218,7 @@ class TxnLogToolTest {
     return output;
   }
 
-  /** A copy whose second entry has another byte than its checksum is for. */
+  /** Returns a copy of the log whose second entry has a flipped bit. */
   private Path broken() throws IOException {
     byte[] bytes = Files.readAllBytes(log);
     int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("p'%,");
@@ -233,7 +236,7 @@ class TxnLogToolTest {
     return file.resolveSibling(file.getFileName() + suffix);
   }
 
-  /** Without the times, whose form is the locale's, and without the directory. */
+  /** Removes the locale-dependent timestamps and the directory from the output. */
   private static String undated(String output) {
     return Pattern.compile("(?m)^(CRC FIXED - |CRC ERROR - |).* session 0x")
         .matcher(output)
@@ -242,7 +245,8 @@ class TxnLogToolTest {
   }
 
   /**
-   * Returns where two files first differ but for a range, -1 if nowhere up to the shorter's end.
+   * Returns the first position outside the range at which the files differ, or -1 if there is none
+   * within the shorter file.
    */
   private static int mismatch(Path first, Path second, int from, int until) throws IOException {
     byte[] a = Files.readAllBytes(first);
