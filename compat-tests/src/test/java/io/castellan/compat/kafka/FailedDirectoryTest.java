@@ -34,7 +34,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(LeakCheck.class)
 class FailedDirectoryTest {
-  private static final String FAILURE = "directory offline|partition offline|not served|refused";
+  private static final String FAILURE =
+      "Log directory is offline|[Pp]artition (is|stays) offline|Cannot serve the"
+          + " partition|LeaderAndIsr failed on a replica";
 
   @Test
   void servesSameTopicsAsApacheKafka(@TempDir Path root) throws Exception {

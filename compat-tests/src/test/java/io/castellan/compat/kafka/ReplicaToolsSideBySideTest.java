@@ -96,7 +96,7 @@ class ReplicaToolsSideBySideTest {
     session.run(StockTool.LEADER_ELECTION, unclean);
     session.run(StockTool.TOPICS, "--describe" + topic);
     session.produce(List.of("later"), "--bootstrap-server", topic.strip());
-    start(cluster, 1, stock).expectComplaint("records lost that were committed");
+    start(cluster, 1, stock).expectComplaint("Truncating committed records");
     cluster.awaitInSync("lost", 2, 1);
     session.run(StockTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
     session.run(StockTool.TOPICS, "--describe" + topic);
