@@ -102,10 +102,7 @@ public final class Snapshots {
       return file;
     } catch (StorageException e) {
       log.error(
-          "Failed to write a snapshot; no data is lost, but check dataDir and its free space"
-              + " zxid=0x{}",
-          hex(image),
-          e);
+          "Failed to write a snapshot; check dataDir and its free space zxid=0x{}", hex(image), e);
       return null;
     }
   }
