@@ -7,11 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of a host: small files that are replaced as a whole, and one log. What was written and
- * not forced survives a crash or not, as chance has it: of the log a beginning, of the files each
- * for itself.
+ * A simulated disk with one log and small files that are replaced atomically. A crash keeps a
+ * random prefix of the unsynced log entries, and keeps or reverts each unsynced file at random.
  *
- * @param <E> an entry of the log
+ * @param <E> the type of a log entry
  */
 public final class Disk<E> {
   private final Simulation simulation;
@@ -21,58 +20,58 @@ public final class Disk<E> {
   private int forcedEntries;
   private long stallMs;
 
-  /** An empty disk. */
+  /** Creates an empty disk. */
   public Disk(Simulation simulation) {
     this.simulation = simulation;
   }
 
-  /** Returns what a file holds, null if it does not exist. */
+  /** Returns a file's content, or null if it does not exist. */
   public @Nullable String read(String name) {
     return files.get(name);
   }
 
-  /** Replaces a file, for as long as the host lives. */
+  /** Replaces a file without an fsync, so a crash may revert it. */
   public void write(String name, String content) {
     files.put(name, content);
   }
 
-  /** Replaces a file; on return it stays so. */
+  /** Replaces a file durably. */
   public void writeForced(String name, String content) {
     files.put(name, content);
     forcedFiles.put(name, content);
   }
 
-  /** The log, oldest entry first; not to be changed. */
+  /** Returns the log, oldest entry first. The caller must not modify it. */
   public List<E> log() {
     return log;
   }
 
-  /** Adds to the log, for as long as the host lives. */
+  /** Appends to the log without an fsync, so a crash may lose the entry. */
   public void append(E entry) {
     log.add(entry);
   }
 
-  /** Cuts the log to its first entries; the cut is forced. */
+  /** Durably truncates the log to its first entries. */
   public void truncate(int entries) {
     log.subList(entries, log.size()).clear();
     forcedEntries = Math.min(forcedEntries, entries);
   }
 
-  /** How long a force takes from now on at most, or another write that is waited for. */
+  /** Sets the maximum latency of an fsync or other blocking write. */
   public void stall(long mostMs) {
     stallMs = mostMs;
   }
 
-  /** How long a write takes that begins now. */
+  /** Returns a random latency for a write that starts now. */
   public long writeMs() {
     return simulation.between(0, stallMs);
   }
 
   /**
-   * Forces what has been appended to the log by now; files are forced one by one, or not.
+   * Fsyncs the log entries appended so far, after a random latency. Files are not affected.
    *
-   * @param host whose disk it is: if it crashes before, nothing is promised
-   * @param onForced told when it is on stable storage
+   * @param host the disk's host; if it crashes first, the fsync has no effect
+   * @param onSynced called once the entries are durable
    */
   public void force(Host host, Runnable onForced) {
     int entries = log.size();
@@ -84,7 +83,7 @@ public final class Disk<E> {
         });
   }
 
-  /** Loses what chance takes of what was not forced. To be called when its host crashes. */
+  /** Discards a random part of the unsynced data. Call this when the host crashes. */
   public void crash() {
     int kept = (int) simulation.between(forcedEntries, log.size());
     log.subList(kept, log.size()).clear();

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * A machine on which one process runs, or none. What a process has scheduled dies with it: an
- * action belongs to the incarnation that scheduled it.
+ * A simulated machine that runs at most one process. Scheduled actions belong to the process
+ * incarnation that scheduled them and are dropped when it crashes.
  */
 public final class Host {
   private final Simulation simulation;
@@ -16,46 +16,45 @@ public final class Host {
   private long skewMs;
   private boolean paused;
 
-  /** What has come up while it was paused, in order. */
+  /** The actions that became due during a pause, in order. */
   private final Deque<Runnable> waiting = new ArrayDeque<>();
 
-  /** What a host runs. */
+  /** The process that a host runs. */
   public interface Program {
-    /** The process has started; it finds what its disk has. */
+    /** Called when the process starts, to recover its state from disk. */
     void onStart();
 
-    /** The process is gone; its disk keeps what it keeps. */
+    /** Called when the process crashes, to discard its volatile state. */
     void onCrash();
   }
 
-  /** A host that is down. */
+  /** Creates a host that is down. */
   public Host(Simulation simulation, int id, Program program) {
     this.simulation = simulation;
     this.id = id;
     this.program = program;
   }
 
-  /** Its number. */
   public int id() {
     return id;
   }
 
-  /** Whether its process runs. */
+  /** Returns true if the process is running. */
   public boolean isUp() {
     return up;
   }
 
-  /** Its clock, which may be off. */
+  /** Returns the host's clock, including its skew. */
   public long nowMs() {
     return simulation.nowMs() + skewMs;
   }
 
-  /** Sets its clock back or forth. */
+  /** Sets the offset of the host's clock from the virtual time. */
   public void skew(long ms) {
     skewMs = ms;
   }
 
-  /** Starts its process, unless one runs, and has one that stands still go on. */
+  /** Starts the process if it is down, or resumes it if it is paused. */
   public void start() {
     if (paused) {
       goOn();
@@ -67,7 +66,7 @@ public final class Host {
     }
   }
 
-  /** Ends its process, if one runs, wherever it is. */
+  /** Crashes the process if it is running. */
   public void crash() {
     if (up) {
       up = false;
@@ -79,7 +78,7 @@ public final class Host {
     }
   }
 
-  /** Something that this process will do, if it lives to. */
+  /** Schedules an action that runs only if the current process is still alive. */
   public void after(long delayMs, Runnable action) {
     int scheduledBy = incarnation;
     simulation.after(
@@ -92,14 +91,14 @@ public final class Host {
   }
 
   /**
-   * Its process stands still for a while, as by SIGSTOP or a long collection of garbage: it notices
-   * only that it is late. What others send it waits, as in the buffers of sockets.
+   * Pauses the process, like SIGSTOP or a long GC pause. Its timers fire late, and incoming
+   * messages queue up as in socket buffers.
    */
   public void pause(long ms) {
     if (up && !paused) {
       paused = true;
       int pausedIn = incarnation;
-      simulation.trace("host " + id + " stands still for " + ms + " ms");
+      simulation.trace("host " + id + " pauses for " + ms + " ms");
       simulation.after(
           ms,
           () -> {
@@ -110,20 +109,20 @@ public final class Host {
     }
   }
 
-  /** Whether its process stands still. */
+  /** Returns true if the process is paused. */
   public boolean isPaused() {
     return paused;
   }
 
   private void goOn() {
     paused = false;
-    simulation.trace("host " + id + " goes on");
+    simulation.trace("host " + id + " resumes");
     while (!paused && !waiting.isEmpty()) {
       waiting.remove().run();
     }
   }
 
-  /** Something has come for a process that runs: it sees to it now, or once it goes on. */
+  /** Runs an action now, or when the process resumes if it is paused. */
   public void whenAwake(Runnable action) {
     if (paused) {
       waiting.add(action);

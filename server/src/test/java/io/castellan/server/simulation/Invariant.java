@@ -1,12 +1,15 @@
 package io.castellan.server.simulation;
 
-/** What must hold after every event. One class each, so that a failure names what broke. */
+/**
+ * A property that must hold after every simulated event. Each is its own class, so that a failure
+ * identifies it.
+ */
 @FunctionalInterface
 public interface Invariant {
   /**
-   * Looks at the world.
+   * Checks the property.
    *
-   * @throws AssertionError if it does not hold, with what was seen
+   * @throws AssertionError describing the violation
    */
   void check();
 }

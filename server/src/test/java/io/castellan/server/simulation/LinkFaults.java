@@ -1,16 +1,16 @@
 package io.castellan.server.simulation;
 
 /**
- * What links do to messages.
+ * The faults that the simulated network applies to messages.
  *
- * @param leastDelayMs how long a message takes at least
- * @param mostDelayMs how long at most, if no earlier one of its link is in front of it
- * @param loss the probability that it never arrives
- * @param repeat the probability that it arrives twice
- * @param ordered whether messages of one link stay in order
+ * @param minDelayMs the minimum latency
+ * @param maxDelayMs the maximum latency, unless the message waits behind an earlier one on its link
+ * @param lossProbability the probability that a message is dropped
+ * @param duplicateProbability the probability that a message is delivered twice
+ * @param ordered whether each link delivers messages in order
  */
 public record LinkFaults(
     long leastDelayMs, long mostDelayMs, double loss, double repeat, boolean ordered) {
-  /** A good network. */
+  /** A network with low latency and no faults. */
   public static final LinkFaults NONE = new LinkFaults(0, 2, 0, 0, true);
 }

@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A link from each host to each other one. Messages of a link arrive in order, as on a connection,
- * unless the links are told otherwise; those of different links overtake each other at will.
+ * A simulated network with a one-way link between each pair of hosts. By default each link delivers
+ * in order, like a TCP connection, but messages on different links can be reordered.
  *
- * @param <M> a message
+ * @param <M> the message type
  */
 public final class Links<M> {
   private final Simulation simulation;
@@ -19,48 +19,48 @@ public final class Links<M> {
   private final Set<Link> cut = new HashSet<>();
   private LinkFaults faults = LinkFaults.NONE;
 
-  /** Where messages arrive; the host may be down. */
+  /** Receives delivered messages, even if the destination host is down. */
   @FunctionalInterface
   public interface Receiver<M> {
-    /** A message has arrived. */
+    /** Handles a delivered message. */
     void onMessage(int from, int to, M message);
   }
 
   private record Link(int from, int to) {}
 
-  /** Links without faults. */
+  /** Creates a network with no faults. */
   public Links(Simulation simulation, Receiver<M> receiver) {
     this.simulation = simulation;
     this.receiver = receiver;
   }
 
-  /** What happens to messages that are sent from now on. */
+  /** Sets the faults for messages sent from now on. */
   public void faults(LinkFaults happening) {
     faults = happening;
   }
 
-  /** Nothing gets from one host to another any more, though perhaps back. */
+  /** Drops all messages from one host to another. The reverse direction is unaffected. */
   public void cut(int from, int to) {
     cut.add(new Link(from, to));
     reset(from, to);
   }
 
-  /** Whether a host's messages get to another. */
+  /** Returns true if the link from one host to another is disconnected. */
   public boolean isCut(int from, int to) {
     return cut.contains(new Link(from, to));
   }
 
-  /** Every link works again, without what was under way when it was cut. */
+  /** Reconnects all links. Messages that were in flight at the disconnect stay lost. */
   public void heal() {
     cut.clear();
   }
 
-  /** What is under way on a link is lost, as when a connection breaks. */
+  /** Drops the messages in flight on a link, like a connection reset. */
   public void reset(int from, int to) {
     generations.merge(new Link(from, to), 1, Integer::sum);
   }
 
-  /** Sends a message, which may be late, lost, or there twice. */
+  /** Sends a message, which may be delayed, dropped or duplicated. */
   public void send(int from, int to, M message) {
     Link link = new Link(from, to);
     if (cut.contains(link) || simulation.chance(faults.loss())) {
@@ -77,7 +77,8 @@ public final class Links<M> {
     long arrivalMs =
         simulation.nowMs() + simulation.between(faults.leastDelayMs(), faults.mostDelayMs());
     if (faults.ordered()) {
-      // One later than the last, for events of one millisecond have no order.
+      // Deliver at least 1 ms after the previous message, because events in the same millisecond
+      // run in random order.
       arrivalMs = Math.max(arrivalMs, lastArrivalMs.getOrDefault(link, -1L) + 1);
       lastArrivalMs.put(link, arrivalMs);
     }

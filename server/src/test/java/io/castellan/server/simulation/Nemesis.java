@@ -2,7 +2,7 @@ package io.castellan.server.simulation;
 
 import java.util.List;
 
-/** Makes trouble for as long as it is let, at times of its own choice. */
+/** Injects crashes, pauses and network faults at random times until it is stopped. */
 public final class Nemesis {
   private static final long MOST_PAUSE_MS = 1500;
   private static final long LONGEST_STANDSTILL_MS = 3000;
@@ -12,22 +12,22 @@ public final class Nemesis {
   private final Links<?> links;
   private boolean over;
 
-  /** Trouble for these hosts and the links between them. */
+  /** Creates a fault injector for these hosts and their network. */
   public Nemesis(Simulation simulation, List<Host> hosts, Links<?> links) {
     this.simulation = simulation;
     this.hosts = hosts;
     this.links = links;
   }
 
-  /** Begins. */
+  /** Schedules the next fault, starting the injection. */
   public void start() {
     simulation.after(simulation.between(0, MOST_PAUSE_MS), this::strike);
   }
 
-  /** Stops, mends all links, and starts all hosts. */
+  /** Stops injecting faults, heals the network and starts all hosts. */
   public void end() {
     over = true;
-    simulation.trace("all is well from now on");
+    simulation.trace("fault injection stopped");
     links.heal();
     links.faults(LinkFaults.NONE);
     hosts.forEach(Host::start);
@@ -46,7 +46,7 @@ public final class Nemesis {
       case 3 -> cut(host, other);
       case 4 -> isolate(host);
       case 5 -> {
-        simulation.trace("links are whole");
+        simulation.trace("network healed");
         links.heal();
       }
       case 6 -> host.pause(simulation.between(0, LONGEST_STANDSTILL_MS));
@@ -55,9 +55,9 @@ public final class Nemesis {
     start();
   }
 
-  /** One way only: the other host is still heard. */
+  /** Disconnects one direction only. */
   private void cut(Host from, Host to) {
-    simulation.trace("cut " + from.id() + " -> " + to.id());
+    simulation.trace("disconnected " + from.id() + " -> " + to.id());
     links.cut(from.id(), to.id());
   }
 
@@ -78,7 +78,7 @@ public final class Nemesis {
             simulation.random().nextInt(3) * 0.1,
             simulation.random().nextInt(2) * 0.1,
             simulation.chance(0.8));
-    simulation.trace("from now on " + faults);
+    simulation.trace("network faults set to " + faults);
     links.faults(faults);
   }
 }

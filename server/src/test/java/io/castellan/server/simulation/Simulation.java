@@ -9,8 +9,8 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 
 /**
- * Events in virtual time, in an order that the seed decides: of two that are due at the same
- * millisecond either may come first.
+ * A discrete-event simulation in virtual time. Events due in the same millisecond run in an order
+ * determined by the seed.
  */
 public final class Simulation {
   private static final int TRACE_LINES = 400;
@@ -23,7 +23,7 @@ public final class Simulation {
   private long nowMs;
   private long eventCount;
 
-  /** A world of its own for each seed. */
+  /** Creates a simulation that is fully determined by the seed. */
   public Simulation(long seed) {
     this.seed = seed;
     this.random = new Random(seed);
@@ -42,37 +42,37 @@ public final class Simulation {
     }
   }
 
-  /** The virtual time. */
+  /** Returns the virtual time. */
   public long nowMs() {
     return nowMs;
   }
 
-  /** The source of all chance. */
+  /** Returns the seeded generator, which must be the only source of randomness. */
   public Random random() {
     return random;
   }
 
-  /** Returns a number from a range, both ends included. */
+  /** Returns a random number in an inclusive range. */
   public long between(long first, long last) {
     return first + (long) (random.nextDouble() * (last - first + 1));
   }
 
-  /** Returns true with a probability. */
+  /** Returns true with the given probability. */
   public boolean chance(double probability) {
     return random.nextDouble() < probability;
   }
 
-  /** To be checked after every event from now on. */
+  /** Registers an invariant to check after every event. */
   public void check(Invariant invariant) {
     invariants.add(invariant);
   }
 
-  /** Something will happen. */
+  /** Schedules an action after a delay in virtual time. */
   public void after(long delayMs, Runnable action) {
     events.add(new Event(nowMs + Math.max(delayMs, 0), random.nextInt(), eventCount++, action));
   }
 
-  /** Remembers a line for the report of a failure. */
+  /** Adds a line to the trace that is printed on failure. */
   public void trace(String line) {
     if (trace.size() == TRACE_LINES) {
       trace.removeFirst();
@@ -80,7 +80,7 @@ public final class Simulation {
     trace.addLast(nowMs + " " + line);
   }
 
-  /** Lets time pass. */
+  /** Runs events for a duration of virtual time. */
   public void runFor(long ms) {
     long untilMs = nowMs + ms;
     while (!events.isEmpty() && events.peek().atMs <= untilMs) {
@@ -90,15 +90,16 @@ public final class Simulation {
   }
 
   /**
-   * Lets time pass until something holds.
+   * Runs events until a condition holds.
    *
-   * @throws AssertionError if it does not within {@code limitMs}
+   * @throws AssertionError if it does not hold within {@code limitMs}
    */
   public void runUntil(String what, long limitMs, BooleanSupplier condition) {
     long untilMs = nowMs + limitMs;
     while (!condition.getAsBoolean()) {
       if (events.isEmpty() || events.peek().atMs > untilMs) {
-        throw failure(new AssertionError("not within " + limitMs + " virtual ms: " + what));
+        throw failure(
+            new AssertionError("condition not met within " + limitMs + " virtual ms: " + what));
       }
       step();
     }

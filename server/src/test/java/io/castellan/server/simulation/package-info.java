@@ -1,14 +1,14 @@
 /**
- * A world for state machines to be tested in: a clock that stands still while something happens,
- * links that delay, lose and repeat, hosts that crash, and disks that lose what was not forced. All
- * of it follows from one number, the seed, so that what a test has seen once it can see again.
+ * A deterministic simulation framework for testing state machines: virtual time, a network that
+ * delays, drops and duplicates messages, hosts that crash, and disks that lose unflushed data.
+ * Everything derives from one seed, so any failure can be reproduced.
  *
- * <p>{@link io.castellan.server.simulation.Simulation} has the clock and the events, and checks
- * every {@link io.castellan.server.simulation.Invariant} after each of them. {@link
- * io.castellan.server.simulation.Links} carry messages between {@link
- * io.castellan.server.simulation.Host}s, {@link io.castellan.server.simulation.Disk} is what a host
- * has left after a crash, and {@link io.castellan.server.simulation.Nemesis} makes the trouble.
- * None of them knows what is simulated.
+ * <p>{@link io.castellan.server.simulation.Simulation} owns the clock and the event queue, and
+ * checks every {@link io.castellan.server.simulation.Invariant} after each event. {@link
+ * io.castellan.server.simulation.Links} carries messages between {@link
+ * io.castellan.server.simulation.Host}s, {@link io.castellan.server.simulation.Disk} holds the
+ * state that survives a crash, and {@link io.castellan.server.simulation.Nemesis} injects faults.
+ * None of them depends on the system under test.
  */
 @NullMarked
 package io.castellan.server.simulation;

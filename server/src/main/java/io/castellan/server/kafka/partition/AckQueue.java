@@ -11,15 +11,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The appends of one partition with acks=all that wait until every replica in sync has them. Owned
- * by the partition's lane.
+ * A partition's acks=all appends that wait for the high watermark to pass them. Owned by the
+ * partition's lane.
  *
- * <p>Appends come in the order of their offsets and the high watermark only grows, so the queue is
- * answered from its head and nothing is searched.
+ * <p>Appends arrive in offset order and the high watermark only grows, so they complete from the
+ * head of the queue without a search.
  */
 final class AckQueue {
 
-  /** One waiting append. */
+  /** A delayed append. */
   private record Entry(long requiredHighWatermark, long deadlineMs, Consumer<ErrorCode> whenDone) {}
 
   private final Lane lane;
@@ -32,11 +32,12 @@ final class AckQueue {
   }
 
   /**
-   * Wait for the high watermark.
+   * Waits for the high watermark to reach an offset.
    *
-   * @param requiredHighWatermark the offset after the append's last
-   * @param timeoutMs how long; then {@code REQUEST_TIMED_OUT}, while the data stays in the log
-   * @param whenDone told, on the lane and once, {@code NONE} or why not
+   * @param requiredHighWatermark the offset after the append's last record
+   * @param timeoutMs the time after which it fails with {@code REQUEST_TIMED_OUT}; the records stay
+   *     in the log
+   * @param callback called once, on the lane, with {@code NONE} or an error
    */
   void await(long requiredHighWatermark, int timeoutMs, Consumer<ErrorCode> whenDone) {
     lane.assertOwner();
@@ -45,7 +46,10 @@ final class AckQueue {
     setAlarm(deadlineMs);
   }
 
-  /** The same, for whom it is enough that all have it that are in sync, however few they are. */
+  /**
+   * Waits for the high watermark to reach an offset, and succeeds even if the ISR is below {@code
+   * min.insync.replicas}.
+   */
   void awaitInSync(long requiredHighWatermark, int timeoutMs, Consumer<ErrorCode> whenDone) {
     await(
         requiredHighWatermark,
@@ -56,8 +60,8 @@ final class AckQueue {
   }
 
   /**
-   * One timer for all: most appends are answered long before their time is up, and the next of them
-   * finds the alarm set. If it rings for one that is gone there is nothing to do.
+   * Keeps one timer for the earliest deadline. Most appends complete long before it, so the timer
+   * is not cancelled and may fire with nothing to expire.
    */
   private void setAlarm(long deadlineMs) {
     if (deadlineMs >= alarmMs) {
@@ -71,10 +75,10 @@ final class AckQueue {
   }
 
   /**
-   * Answer those that the high watermark has reached.
+   * Completes the appends that the high watermark has passed.
    *
-   * @param error what they are told: {@code NONE}, or {@code NOT_ENOUGH_REPLICAS_AFTER_APPEND} when
-   *     the ISR has shrunk meanwhile
+   * @param error {@code NONE}, or {@code NOT_ENOUGH_REPLICAS_AFTER_APPEND} if the ISR has shrunk
+   *     below the minimum
    */
   void onHighWatermark(long highWatermark, ErrorCode error) {
     Entry head;
@@ -84,7 +88,7 @@ final class AckQueue {
     }
   }
 
-  /** Answer all with an error: the partition is not led here any more, or its disk failed. */
+  /** Fails all delayed appends, after a loss of leadership or a disk failure. */
   void failAll(ErrorCode error) {
     Entry head;
     while ((head = waiting.pollFirst()) != null) {
@@ -92,7 +96,7 @@ final class AckQueue {
     }
   }
 
-  /** How many appends wait. */
+  /** Returns the number of delayed appends. */
   int size() {
     return waiting.size();
   }

@@ -8,19 +8,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records on their way to a partition.
+ * A request to append records to a partition.
  *
- * @param records whole batches; offsets and epoch are written into them in place. The caller keeps
- *     the buffer alive until it is called back
- * @param origin who made them
- * @param acks -1: answered when every replica in sync has them; 0 or 1: when the leader has
- * @param timeoutMs how long acks=-1 waits
- * @param leaderEpoch the only one in which the partition may take them; -1 for any
- * @param guard of a client's transactional batch; null when it may begin a transaction unasked
- * @param whenWritten called, on the partition's lane, before an append with acks=-1 waits for other
- *     replicas: it is in the log, and the buffer is not touched any more
- * @param whenDone called once, on the partition's lane, with what became of them; the buffer is not
- *     touched any more
+ * @param records complete batches, whose offsets and leader epoch are assigned in place. The caller
+ *     keeps the buffer alive until a callback runs
+ * @param origin the source of the records
+ * @param acks -1 to complete once the whole ISR has the records; 0 or 1 to complete once the leader
+ *     has them
+ * @param timeoutMs how long acks=-1 waits for replication
+ * @param leaderEpoch the leader epoch that the partition must be in, or -1 for any
+ * @param guard the verification guard of a client's transactional batch, or null if the transaction
+ *     needs no verification
+ * @param onWritten called on the partition's lane when an acks=-1 append is in the log and starts
+ *     waiting for the ISR; the buffer may then be released
+ * @param onComplete called once with the result, on the partition's lane; the buffer may then be
+ *     released
  */
 public record Append(
     ByteBuf records,
@@ -32,7 +34,10 @@ public record Append(
     Runnable whenWritten,
     Consumer<AppendResult> whenDone) {
 
-  /** By somebody who keeps the buffer to the end. */
+  /**
+   * Creates a request without transaction verification, for a caller that keeps the buffer until
+   * completion.
+   */
   public Append(
       ByteBuf records,
       AppendOrigin origin,
@@ -43,7 +48,7 @@ public record Append(
     this(records, origin, acks, timeoutMs, leaderEpoch, null, () -> {}, whenDone);
   }
 
-  /** In whatever epoch, and unasked. */
+  /** Creates a request that is valid in any leader epoch and needs no transaction verification. */
   public Append(
       ByteBuf records,
       AppendOrigin origin,
@@ -53,6 +58,6 @@ public record Append(
     this(records, origin, acks, timeoutMs, -1, whenDone);
   }
 
-  /** The value of acks that asks for every replica in sync. */
+  /** The value of acks that waits for all in-sync replicas. */
   public static final short ACKS_ALL = -1;
 }

@@ -3,22 +3,21 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.log.LogDirectory;
 import org.jspecify.annotations.Nullable;
 
-/** Has the checkpoint files of a log directory say what its logs are by now. */
+/** Rewrites the checkpoint files of a log directory on demand. */
 @FunctionalInterface
 interface CheckpointRenewal {
   /**
-   * Write the files of a directory anew, where anything has changed. Any thread.
+   * Rewrites the directory's checkpoint files that have changed. Thread-safe.
    *
-   * @param done run, on any thread, once they say of every log there what it is by now, or no
-   *     longer is
-   * @param noRoom run instead if the disk is full, which may last for hours; null to wait for that
-   *     long
+   * @param onWritten run, on any thread, once the files have the current offsets of every log and
+   *     no deleted logs
+   * @param onDiskFull run instead if the disk is full; null to keep retrying, which may take hours
    */
   void renew(LogDirectory directory, Runnable done, @Nullable Runnable noRoom);
 
   /**
-   * A file of a directory could not be read: write to it soon, though nothing may have changed, to
-   * find out whether all of its disk has failed. Any thread.
+   * Schedules a checkpoint write even if nothing has changed, to find out after a read error
+   * whether the whole disk has failed. Thread-safe.
    */
   default void test(LogDirectory directory) {}
 }

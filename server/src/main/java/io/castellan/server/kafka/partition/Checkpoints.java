@@ -17,13 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes down for the next start what the logs have come to, in the checkpoint files of each log
- * directory. Owned by a lane that may wait for disks; the positions of the logs come from their
- * storage lanes.
+ * Writes the checkpoint files of each log directory. Owned by a lane that may block on disk; it
+ * collects the offsets from the storage lanes.
  *
- * <p>A checkpoint knows a log by its partition's name. So a deleted log has to be out of the files
- * before anybody may make its topic again: after a kill, the new log would be taken for the old
- * one, and its first records for those that DeleteRecords had deleted of that.
+ * <p>Checkpoints identify a log by topic name and partition. A deleted log must therefore be
+ * removed from the files before its topic can be recreated. Otherwise, after a crash, the new log
+ * would inherit the old log start offset and lose its first records.
  */
 final class Checkpoints implements CheckpointRenewal {
   private static final Logger log = LoggerFactory.getLogger(Checkpoints.class);
@@ -34,12 +33,12 @@ final class Checkpoints implements CheckpointRenewal {
   private final Map<LogDirectory, Set<Positions>> highWatermarks = new HashMap<>();
   private final Map<LogDirectory, Set<Positions>> offsets = new HashMap<>();
 
-  /** Who waits for the next writing of a directory's files. */
+  /** The callers waiting for the next write of each directory's checkpoints. */
   private final Map<LogDirectory, List<Waiting>> waiting = new HashMap<>();
 
   private final Set<LogDirectory> renewing = new HashSet<>();
 
-  /** See {@link CheckpointRenewal#renew}. */
+  /** The callbacks of one {@link CheckpointRenewal#renew} call. */
   private record Waiting(Runnable done, @Nullable Runnable noRoom) {}
 
   Checkpoints(Partitions partitions, Lane lane) {
@@ -48,8 +47,8 @@ final class Checkpoints implements CheckpointRenewal {
   }
 
   /**
-   * All who ask while the files are being written are served by one more round: a topic of a
-   * thousand partitions is deleted with one or two.
+   * Coalesces all requests that arrive during a write into one more write, so that deleting a topic
+   * with many partitions takes only one or two.
    */
   @Override
   public void renew(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
@@ -64,7 +63,7 @@ final class Checkpoints implements CheckpointRenewal {
 
   @Override
   public void test(LogDirectory directory) {
-    lane.execute(() -> highWatermarks.remove(directory)); // and so they are written the next time
+    lane.execute(() -> highWatermarks.remove(directory)); // forces the next periodic write
   }
 
   private List<Waiting> waitFor(LogDirectory directory) {
@@ -101,7 +100,10 @@ final class Checkpoints implements CheckpointRenewal {
     }
   }
 
-  /** Also writes the files of a directory again that someone has deleted. */
+  /**
+   * Writes the high watermark checkpoints, and restores any checkpoint or {@code meta.properties}
+   * file that was deleted externally.
+   */
   void writeHighWatermarks() {
     for (LogDirectory directory : partitions.directories().online()) {
       write(directory, () -> directory.restoreMeta(lane.clock().wallClockMs()));
@@ -123,7 +125,7 @@ final class Checkpoints implements CheckpointRenewal {
     }
   }
 
-  /** Write down how far the logs of a directory are compacted. Any thread. */
+  /** Writes a directory's cleaner offset checkpoint. Thread-safe. */
   void writeCleaned(LogDirectory directory) {
     lane.execute(() -> collect(directory, all -> writeCleaned(directory, all)));
   }
@@ -142,8 +144,8 @@ final class Checkpoints implements CheckpointRenewal {
   }
 
   /**
-   * What did not change since the last time is not written again: an idle broker leaves its disks
-   * alone.
+   * Writes a checkpoint only if its offsets have changed, so that an idle broker does no disk
+   * writes.
    */
   private boolean writeChanged(
       LogDirectory directory,
@@ -159,7 +161,10 @@ final class Checkpoints implements CheckpointRenewal {
             });
   }
 
-  /** False if there was no room: the files say what they said before. */
+  /**
+   * Runs a checkpoint write. Returns false if it must be retried, as on a full disk; the old file
+   * is then still intact.
+   */
   private boolean write(LogDirectory directory, Runnable writer) {
     if (partitions.directories().isOffline(directory)) {
       return true;
@@ -174,15 +179,14 @@ final class Checkpoints implements CheckpointRenewal {
   }
 
   /**
-   * Ask every storage lane for its logs' positions; the last to answer brings all of them here. On
-   * the lane: so rounds end in the order in which they began: no file is replaced by an older
-   * state.
+   * Collects the log offsets from every storage lane. Runs on this lane, so collections complete in
+   * the order in which they started and a checkpoint is never overwritten with older offsets.
    */
   private void collect(LogDirectory directory, Consumer<Set<Positions>> whenAll) {
     List<StorageLane> owners = new ArrayList<>();
     partitions.storageLanes().forEach(owners::add);
-    int[] left = {owners.size()}; // of this lane
-    Set<Positions> all = new HashSet<>(); // of this lane
+    int[] left = {owners.size()}; // accessed only on this lane
+    Set<Positions> all = new HashSet<>(); // accessed only on this lane
     for (StorageLane owner : owners) {
       owner
           .lane()

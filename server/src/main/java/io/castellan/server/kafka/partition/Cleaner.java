@@ -11,24 +11,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs whose topics ask for it ({@code cleanup.policy=compact}), filthiest first, on
- * lanes of its own that may wait for disks. A log's own lane is asked for no more than to put
- * finished segments in the place of old ones.
+ * The log cleaner, which compacts logs with {@code cleanup.policy=compact} in order of dirty ratio,
+ * on its own lanes. A log's storage lane only swaps the compacted segments in.
  *
- * <p>Changed settings bring a new {@link CleanerCrew}, once the one before has put down what it was
- * doing (KIP-226). Owned by a lane that may wait for the end of others.
+ * <p>A config change stops the current {@link CleanerCrew} and then starts a new one (KIP-226).
+ * Owned by a lane that may block while the cleaner threads exit.
  */
 public final class Cleaner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Cleaner.class);
 
   /**
-   * How compaction is to be done.
+   * The log cleaner config.
    *
-   * @param threads how many logs are compacted side by side, {@code log.cleaner.threads}
-   * @param backoffMs how long to wait when no log needs it, {@code log.cleaner.backoff.ms}
-   * @param share what each thread may use
-   * @param bytesPerSecond how much all threads together may read and write, {@code
-   *     log.cleaner.io.max.bytes.per.second}
+   * @param threads {@code log.cleaner.threads}
+   * @param backoffMs {@code log.cleaner.backoff.ms}: the delay when no log needs cleaning
+   * @param limits the memory limits of each thread
+   * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, shared by all threads
    */
   public record Settings(
       int threads, long backoffMs, CleanerBench.Share share, double bytesPerSecond) {}
@@ -43,9 +41,11 @@ public final class Cleaner implements AutoCloseable {
   private boolean changing;
 
   /**
-   * @param lane the owner; ended before this is closed
-   * @param lanes makes so many lanes, which are not started yet
-   * @param onCleaned told, on any of the lanes, that a log of a directory has been compacted
+   * Creates a cleaner that is not running yet.
+   *
+   * @param lane the owning lane, which must be stopped before this is closed
+   * @param laneFactory creates the given number of unstarted lanes
+   * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
    */
   public Cleaner(
       Partitions partitions,
@@ -58,7 +58,7 @@ public final class Cleaner implements AutoCloseable {
     this.onCleaned = onCleaned;
   }
 
-  /** Begin, or go on, by these settings. Any thread. */
+  /** Starts or reconfigures the cleaner. Thread-safe. */
   public void update(Settings wanted) {
     lane.execute(() -> change(wanted));
   }
@@ -77,14 +77,17 @@ public final class Cleaner implements AutoCloseable {
     }
   }
 
-  /** The crew has put everything down. Which settings count now may have changed again. */
+  /**
+   * Starts new threads once the old ones are idle, using the latest config, which may have changed
+   * again.
+   */
   private void relieve(CleanerCrew before) {
     changing = false;
     before.close();
     Settings newest = settings;
     if (newest != null) {
       begin(newest);
-      log.info("log cleaner goes by changed settings threads={}", newest.threads());
+      log.info("Log cleaner was reconfigured threads={}", newest.threads());
     }
   }
 
@@ -95,27 +98,27 @@ public final class Cleaner implements AutoCloseable {
     next.start();
   }
 
-  /** How many logs have been compacted since the start. Any thread. */
+  /** Returns the number of compactions completed since startup. Thread-safe. */
   public long runCount() {
     return counts.runs.sum();
   }
 
-  /** How many bytes that took to read and to write. Any thread. */
+  /** Returns the total bytes read and written by compaction. Thread-safe. */
   public long movedBytes() {
     return counts.movedBytes.sum();
   }
 
-  /** How many logs could not be compacted when that was last found out. Any thread. */
+  /** Returns the last known number of uncleanable logs. Thread-safe. */
   public int uncleanableCount() {
     return counts.uncleanable;
   }
 
-  /** How long ago a thread last looked for work. Any thread. */
+  /** Returns the time since a cleaner thread last looked for work. Thread-safe. */
   public long sinceLastRunMs() {
     return lane.clock().monotonicMs() - counts.lastRunMs;
   }
 
-  /** Give up what is being done, which leaves nothing behind, and end the lanes. */
+  /** Aborts running compactions and stops the cleaner lanes. */
   @Override
   public void close() {
     CleanerCrew last = crew;

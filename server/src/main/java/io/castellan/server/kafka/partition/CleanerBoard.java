@@ -14,24 +14,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which logs are being compacted, which cannot be, and which one needs it most. Owned by one lane,
- * the first of the cleaner's.
+ * Selects the next log to compact, and tracks which logs are in progress or uncleanable. Owned by
+ * the first cleaner lane.
  */
 final class CleanerBoard {
   private static final Logger log = LoggerFactory.getLogger(CleanerBoard.class);
 
-  /** A log that is to be compacted, and what of it. */
+  /** A log selected for compaction and its cleanable range. */
   record Pick(Partition partition, Cleanable range) {}
 
   private final Lane lane;
   private final PartitionTable table;
   private final Set<TopicPartition> busy = new HashSet<>();
 
-  /** Until when a log is left to itself whose compaction was given up. */
+  /** The time until which each log with an aborted compaction is skipped. */
   private final Map<TopicPartition, Long> putOffUntilMs = new HashMap<>();
 
   /**
-   * Logs that could not be read; a log that takes its name's place, after a deletion, may well be.
+   * The uncleanable logs. Keyed by instance, so that a recreated partition with the same name is
+   * cleaned again.
    */
   private final Map<Partition, String> uncleanable = new WeakHashMap<>();
 
@@ -40,7 +41,10 @@ final class CleanerBoard {
     this.table = table;
   }
 
-  /** Takes the log with the largest dirty part off the board; null if none needs it. */
+  /**
+   * Marks the log with the highest dirty ratio as in progress and returns it, or returns null if no
+   * log needs cleaning.
+   */
   @Nullable Pick take(long nowMs) {
     lane.assertOwner();
     putOffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
@@ -79,30 +83,34 @@ final class CleanerBoard {
     }
   }
 
-  /** A log is no longer being compacted. */
+  /** Marks a log as no longer in progress. */
   void release(Partition partition) {
     lane.assertOwner();
     busy.remove(partition.topicPartition());
   }
 
-  /** A log can be no better compacted at once, on a full disk say: others come first. */
+  /**
+   * Skips a log for a while, for example because its disk is full, so that other logs are cleaned
+   * first.
+   */
   void putOff(Partition partition, long forMs) {
     lane.assertOwner();
     putOffUntilMs.put(partition.topicPartition(), lane.clock().monotonicMs() + forMs);
   }
 
-  /** A log cannot be compacted: it is named once, and left alone until it is opened anew. */
+  /** Marks a log as uncleanable until it is reopened, and logs the error once. */
   void setAside(Partition partition, Exception why) {
     lane.assertOwner();
     if (uncleanable.putIfAbsent(partition, String.valueOf(why.getMessage())) == null) {
       log.error(
-          "log uncleanable, no longer compacted until the broker restarts; it grows meanwhile partition={} reason={}",
+          "Log is uncleanable and will grow without compaction until the broker restarts"
+              + " partition={} reason={}",
           partition.topicPartition(),
           why.getMessage());
     }
   }
 
-  /** How many logs cannot be compacted. */
+  /** Returns the number of uncleanable logs. */
   int uncleanableCount() {
     lane.assertOwner();
     return uncleanable.size();

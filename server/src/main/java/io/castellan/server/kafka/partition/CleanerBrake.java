@@ -5,9 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Holds one cleaner thread to a rate of bytes read and written. Looks at the rate a few times a
- * second, and makes the thread wait for as long as it was too fast; a stop ends the wait at once.
- * Owned by that thread, but for {@link #stop}.
+ * Limits the I/O rate of one cleaner thread. It checks the rate a few times per second and sleeps
+ * to make up for any excess. Owned by that thread, except for {@link #stop}, which ends a sleep at
+ * once.
  */
 final class CleanerBrake {
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
@@ -19,7 +19,9 @@ final class CleanerBrake {
   private long bytes;
 
   /**
-   * @param bytesPerSecond the rate; very large for no limit
+   * Creates a throttler.
+   *
+   * @param bytesPerSecond the rate limit; a very large value disables throttling
    */
   CleanerBrake(double bytesPerSecond, LongSupplier nanoTime) {
     this.bytesPerSecond = bytesPerSecond;
@@ -27,7 +29,10 @@ final class CleanerBrake {
     this.sinceNanos = nanoTime.getAsLong();
   }
 
-  /** Bytes were moved; returns when more may be, or the thread is to stop. */
+  /**
+   * Records bytes read or written, and blocks until the rate allows more or the throttler is
+   * stopped.
+   */
   void onBytes(int count) {
     bytes += count;
     long now = nanoTime.getAsLong();
@@ -54,7 +59,7 @@ final class CleanerBrake {
     }
   }
 
-  /** The thread is to stop. Any thread. */
+  /** Signals the cleaner thread to stop. Thread-safe. */
   void stop() {
     stopped.countDown();
   }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the cleaner has done since the start, whoever did it. Any thread. */
+/** Log cleaner counters since startup, summed over all cleaner threads. Thread-safe. */
 final class CleanerCounts {
   final LongAdder movedBytes = new LongAdder();
   final LongAdder runs = new LongAdder();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The lanes that compact logs under one set of settings. The first of them also keeps the {@link
- * CleanerBoard}, and owns what is mutable here.
+ * The lanes that compact logs under one cleaner config. The first lane also owns the {@link
+ * CleanerBoard} and this object's mutable state.
  */
 final class CleanerCrew implements AutoCloseable {
   private final Cleaner.Settings settings;
@@ -25,8 +25,10 @@ final class CleanerCrew implements AutoCloseable {
   private Runnable whenIdle = () -> {};
 
   /**
-   * @param lanes not started yet
-   * @param onCleaned told, on any of the lanes, that a log of a directory has been compacted
+   * Creates the cleaner threads.
+   *
+   * @param lanes unstarted lanes, one per thread
+   * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
    */
   CleanerCrew(
       Cleaner.Settings settings,
@@ -55,7 +57,10 @@ final class CleanerCrew implements AutoCloseable {
     lanes.start();
   }
 
-  /** On the board's lane: give a lane the log that needs it most, or look again later. */
+  /**
+   * Assigns the dirtiest log to a cleaner lane, or retries after the backoff. Runs on the manager's
+   * lane.
+   */
   private void findWork(Lane lane, CleanerBench bench, CleanerBrake brake) {
     if (brake.isStopped()) {
       return;
@@ -106,10 +111,9 @@ final class CleanerCrew implements AutoCloseable {
   }
 
   /**
-   * Begin nothing more, and give up what is being done. Any thread.
+   * Aborts running compactions and starts no new ones. Thread-safe.
    *
-   * @param idle told once nothing is being done any more, on one of the lanes, which may then be
-   *     closed
+   * @param idle called on a cleaner lane once all are idle and can be closed
    */
   void dismiss(Runnable idle) {
     brakes.forEach(CleanerBrake::stop);
@@ -123,7 +127,7 @@ final class CleanerCrew implements AutoCloseable {
         });
   }
 
-  /** Give up what is being done, which leaves nothing behind, and end the lanes. */
+  /** Aborts running compactions and stops the lanes. */
   @Override
   public void close() {
     brakes.forEach(CleanerBrake::stop);

@@ -19,17 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The compaction of one log, going to and fro: a cleaner's lane copies a group of segments, the
- * log's lane puts the copy in their place, until no group is left. Owned by the cleaner's lane.
+ * Drives the compaction of one log across two lanes: a cleaner lane compacts a group of segments,
+ * the log's lane swaps the result in, and this repeats until no group is left. Owned by the cleaner
+ * lane.
  */
 final class CleanerRun {
   private static final Logger log = LoggerFactory.getLogger(CleanerRun.class);
 
   /**
-   * How it has ended.
+   * The result of a compaction task.
    *
-   * @param directory where the log lies, if it is clean now; null if it was given up
-   * @param unreadable why the log cannot be compacted at all, null if it can
+   * @param directory the log's directory if the compaction completed, otherwise null
+   * @param failure the error that makes the log uncleanable, or null
    */
   record Outcome(@Nullable LogDirectory directory, @Nullable RuntimeException unreadable) {
     static final Outcome GIVEN_UP = new Outcome(null, null);
@@ -39,7 +40,10 @@ final class CleanerRun {
   private final CleanerBoard.Pick pick;
   private final Partition partition;
 
-  /** What is compacted; the partition has another one once this was moved to another directory. */
+  /**
+   * The log being compacted. The partition gets a different log if it moves to another log
+   * directory.
+   */
   private final PartitionLog source;
 
   private final CleanerBench bench;
@@ -47,7 +51,7 @@ final class CleanerRun {
   private final Consumer<Outcome> whenEnded;
   private @Nullable Compaction compaction;
 
-  /** Set on the log's lane while this one waits for it. */
+  /** Written on the log's lane while the cleaner lane waits for the swap. */
   private Swap swap = Swap.NOT_TRIED;
 
   private long bytesBefore;
@@ -55,7 +59,9 @@ final class CleanerRun {
   private long startedMs;
 
   /**
-   * @param whenEnded told on any lane
+   * Creates a task.
+   *
+   * @param onFinished called with the result, on any lane
    */
   CleanerRun(
       Lane lane,
@@ -79,8 +85,8 @@ final class CleanerRun {
   }
 
   /**
-   * What is compacted lies before the recovery point, that in the checkpoint as well: after it, a
-   * recovery takes the gaps that a compaction leaves for those of a power cut.
+   * Flushes the closed segments. The range to compact must lie below the checkpointed recovery
+   * point, because recovery treats offset gaps above it as data lost in a power failure.
    */
   private void force(@Nullable FlushTask task) {
     if (task != null) {
@@ -135,7 +141,10 @@ final class CleanerRun {
         });
   }
 
-  /** On the log's lane: null if the log has changed under the compaction, or is being copied. */
+  /**
+   * Swaps a compacted group in, on the log's lane. Returns the producers' last records, or null if
+   * the log has changed or is being moved.
+   */
   private @Nullable Map<Long, LastRecord> replace(
       PartitionLog partitionLog, Compaction.Cleaned cleaned) {
     swap = Swap.TRIED;
@@ -152,14 +161,15 @@ final class CleanerRun {
     attempt(
         () -> {
           if (producers == null && swap == Swap.TRIED) {
-            // It failed half-way: what was written may be all there is, and the next start ends it.
+            // The swap failed midway, so the compacted segment may be the only copy. Keep it; the
+            // next startup completes the swap.
             throw new CompactionStoppedException();
           } else if (producers == null) {
             cleaned.discard();
           } else {
             bytesBefore += cleaned.sourceBytes();
             bytesAfter += cleaned.bytes();
-            // Here, so that no append waits for it.
+            // Fsync on the cleaner lane, so that appends do not wait for it.
             Directories.force(source.directory());
           }
           cleanNext(running, producers);
@@ -172,7 +182,7 @@ final class CleanerRun {
       return;
     }
     log.info(
-        "log compacted partition={} dirty={} bytes={} left={} ms={}",
+        "Compacted log partition={} firstDirtyOffset={} bytesBefore={} bytesAfter={} ms={}",
         partition.topicPartition(),
         pick.range().firstDirtyOffset(),
         bytesBefore,
@@ -181,7 +191,10 @@ final class CleanerRun {
     end(new Outcome(partitions.directoryOf(partition), null));
   }
 
-  /** Do something on the log's lane, and go on here with what it gives: null if it could not. */
+  /**
+   * Runs work on the log's lane and continues on the cleaner lane with its result, which is null if
+   * the work failed or was skipped.
+   */
   private <T> void onLog(Function<PartitionLog, @Nullable T> work, Consumer<@Nullable T> then) {
     partition
         .lane()
@@ -193,7 +206,7 @@ final class CleanerRun {
             });
   }
 
-  /** How far the last output came into its sources' place. */
+  /** The progress of the latest segment swap. */
   private enum Swap {
     NOT_TRIED,
     REFUSED,
@@ -211,8 +224,12 @@ final class CleanerRun {
       end(Outcome.GIVEN_UP);
     } catch (RuntimeException failed) {
       if (partition.log() != source) {
-        // Its files went under the compaction, which says nothing of those that it has now.
-        log.debug("log moved while compacted partition={}", partition.topicPartition(), failed);
+        // The old log's files were removed by the move, so the failure says nothing about the new
+        // log.
+        log.debug(
+            "Aborted compaction because the log moved to another directory partition={}",
+            partition.topicPartition(),
+            failed);
         end(Outcome.GIVEN_UP);
         return;
       }
@@ -220,16 +237,21 @@ final class CleanerRun {
       if (failed instanceof StorageException disk
           && failed.getCause() instanceof IOException
           && directory != null
-          && !partition.log().isClosed()) { // else: deleted, and perhaps made again, meanwhile
+          && !partition.log().isClosed()) {
+        // a closed log was deleted, and perhaps recreated, meanwhile
         if (disk.isFull()) {
-          log.warn("compaction put off partition={} reason={}", partition.topicPartition(), disk);
+          log.warn(
+              "Compaction postponed for lack of disk space or file descriptors partition={}"
+                  + " reason={}",
+              partition.topicPartition(),
+              disk);
         } else {
           partitions.onDiskFailure(directory, disk);
         }
         end(Outcome.GIVEN_UP);
       } else {
-        // The log is as it was: what was being copied is not part of it.
-        log.debug("compaction failed partition={}", partition.topicPartition(), failed);
+        // The log is unchanged, because the partial output was never swapped in.
+        log.debug("Compaction failed partition={}", partition.topicPartition(), failed);
         end(new Outcome(null, failed));
       }
     }

@@ -10,14 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs that are gone, and still in the {@link Checkpoints} of their directory. After a kill a new
- * log of such a name would be taken for the old one, and lose its first records. So whoever deletes
- * a log hears of it once the checkpoints are written without it.
+ * Tracks deleted logs that are still listed in their directory's {@link Checkpoints}. After a
+ * crash, a new log with the same name would inherit their offsets and lose its first records, so
+ * StopReplica completes only once the checkpoints are rewritten.
  *
- * <p>A full disk has no room for that until the log's files go, a minute later, and meanwhile the
- * controller would wait, with all else that it has to say to this broker. There the deletion is
- * answered at once, and instead no new log of the name is made before the old one is forgotten. Any
- * thread.
+ * <p>On a full disk that is impossible until the log's files are removed after {@code
+ * file.delete.delay.ms}, and all other controller requests to this broker would wait. In that case
+ * the deletion completes at once, and creating a log with that name fails until the checkpoints are
+ * written. Thread-safe.
  */
 final class DeletedLogs {
   private static final class Deleted {
@@ -34,10 +34,10 @@ final class DeletedLogs {
   private final Map<TopicPartition, Deleted> known = new ConcurrentHashMap<>();
 
   /**
-   * A log has been deleted.
+   * Registers a deleted log.
    *
-   * @param outcome what is to be told of it
-   * @return to be run once the checkpoints do not know it any more
+   * @param result the StopReplica result to complete
+   * @return a callback to run once the checkpoints no longer list the log
    */
   Runnable add(
       TopicPartition partition, LogDirectory directory, CompletableFuture<ErrorCode> outcome) {
@@ -49,20 +49,24 @@ final class DeletedLogs {
     };
   }
 
-  /** There was no room for the checkpoints of a directory. */
+  /**
+   * Completes the pending deletions of a directory whose checkpoints cannot be written because the
+   * disk is full.
+   */
   void onFull(LogDirectory directory, StorageException why) {
     for (Deleted deleted : known.values()) {
       if (deleted.directory == directory) {
-        deleted.full = why; // before anybody hears of it, and makes the topic again
+        // set before completing, because the topic may be recreated right afterwards
+        deleted.full = why;
         deleted.outcome.complete(ErrorCode.NONE);
       }
     }
   }
 
   /**
-   * A new log is about to be made.
+   * Checks that a new log may be created for a partition.
    *
-   * @throws StorageException if there has been no room yet to forget the one before it
+   * @throws StorageException if a full disk has kept its deleted predecessor in the checkpoints
    */
   void check(TopicPartition partition, LogDirectory directory) {
     Deleted deleted = known.get(partition);

@@ -11,20 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a log directory's disk has room. A full disk is no broken one: what is in the logs stays
- * readable and right, and retention goes on and makes room. So appends are refused at once while it
- * lasts, and once a second they are let through until one finds out whether there is room again.
- * (Stock takes the directory offline, and stops if it was the last.)
+ * Tracks whether a log directory's disk is full. A full disk is not a failed disk: the logs stay
+ * readable and consistent, and retention keeps freeing space. While it is full, appends are
+ * rejected at once; every second, if there is free space, they are let through again to test the
+ * disk. Apache Kafka instead takes the directory offline, and exits if it was the last one.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class DiskRoom {
   private static final Logger log = LoggerFactory.getLogger(DiskRoom.class);
 
-  /** How often it is looked for room. */
+  /** The interval between checks for free space. */
   private static final long RETRY_MS = 1000;
 
-  /** With less than this free it is not even tried. */
+  /** Appends are not retried with less free space than this. */
   private static final long LEAST_BYTES = 1 << 20;
 
   private static final long DESCRIPTOR_LINE_MS = 30_000;
@@ -38,7 +38,7 @@ final class DiskRoom {
     this.directory = directory;
   }
 
-  /** Something could not be written for want of room. */
+  /** Records a write that failed for lack of disk space or file descriptors. */
   void onFull(StorageException why, long monotonicMs) {
     if (why.isOutOfDescriptors()) {
       onOutOfDescriptors(why, monotonicMs);
@@ -47,36 +47,39 @@ final class DiskRoom {
     nextTryMs.set(monotonicMs + RETRY_MS);
     if (full.compareAndSet(false, true)) {
       log.error(
-          "log directory full directory={} reason={}: produce is refused until there is room, fetch"
-              + " goes on",
+          "Log directory is full; produce requests are rejected until disk space is freed, and"
+              + " fetches still work directory={} reason={}",
           directory,
           why.getMessage());
     }
   }
 
-  /** Appends to files that are open still work, so nothing is refused in advance. */
+  /**
+   * Logs a rate-limited error. Appends to open files still work, so none is rejected in advance.
+   */
   private void onOutOfDescriptors(StorageException why, long monotonicMs) {
     long due = nextDescriptorLineMs.get();
     if (monotonicMs >= due
         && nextDescriptorLineMs.compareAndSet(due, monotonicMs + DESCRIPTOR_LINE_MS)) {
       log.error(
-          "Out of file descriptors; operations that open a file fail and are retried. Raise the limit (ulimit -n, LimitNOFILE) or lower max.connections directory={} reason={}",
+          "Out of file descriptors; operations that open a file fail and are retried. Raise the"
+              + " limit (ulimit -n, LimitNOFILE) or lower max.connections directory={} reason={}",
           directory,
           why.getMessage());
     }
   }
 
-  /** Something was written. */
+  /** Records a successful write, which ends the disk-full state. */
   void onWritten() {
     if (full.get() && full.compareAndSet(true, false)) {
-      log.info("log directory has room again directory={}", directory);
+      log.info("Log directory has free space again and accepts appends directory={}", directory);
     }
   }
 
   /**
-   * Whether an append is to be refused without being tried. Not only the first to ask may try: a
-   * follower asks before it fetches and again when records have come, and one that has caught up
-   * has nothing to try with.
+   * Returns true if an append should be rejected without trying it. Once a retry is due, every
+   * caller may try: a follower checks both before it fetches and when records arrive, and a
+   * caught-up follower writes nothing.
    */
   boolean isFull(Clock clock) {
     if (!full.get()) {
@@ -97,7 +100,7 @@ final class DiskRoom {
     try {
       return Files.getFileStore(directory).getUsableSpace() >= LEAST_BYTES;
     } catch (IOException unreadable) {
-      return true; // the append will tell
+      return true; // let the append report the error
     }
   }
 }

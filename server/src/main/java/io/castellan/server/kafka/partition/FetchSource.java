@@ -2,34 +2,37 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.lane.Lane;
 
-/** What a waiting fetch needs of a partition. */
+/** The view of a partition that a delayed fetch needs. */
 public interface FetchSource {
 
-  /** The lane that owns the partition. */
+  /** Returns the lane that owns the partition. */
   Lane lane();
 
-  /** Whether the lane may be held by whoever brings it a little work. Any thread. */
+  /**
+   * Returns true if the calling thread may run short tasks of the lane itself, because they will
+   * not block. Thread-safe.
+   */
   boolean isQuick();
 
   /**
-   * How many bytes have become readable for consumers since the partition was opened; only grows.
-   * Any thread.
+   * Returns a monotonic count of the bytes that have become readable for consumers since the
+   * partition was opened. Thread-safe.
    */
   long readableBytes();
 
   /**
-   * How many bytes have been appended since the partition was opened, which followers may read at
-   * once; only grows. Any thread.
+   * Returns a monotonic count of the bytes appended since the partition was opened, which followers
+   * can read at once. Thread-safe.
    */
   long appendedBytes();
 
-  /** The offset below which no transaction is undecided. Any thread. */
+  /** Returns the last stable offset. Thread-safe. */
   long lastStableOffset();
 
   /**
-   * Take a fetch that waits. On the lane.
+   * Registers a delayed fetch. Runs on the partition's lane.
    *
-   * @param watch its part that is about this partition
+   * @param watch the fetch's entry for this partition
    */
   void onWait(FetchWait wait, FetchWait.Watch watch);
 }

@@ -8,32 +8,31 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fetch that found less than it asked for and waits, once, for all of its partitions together.
- * Any thread.
+ * Wakes a delayed fetch, which found fewer than its minimum bytes, when its partitions have enough
+ * new data. Thread-safe.
  *
- * <p>It is registered on the lane of each partition that it reads. Every append there looks at all
- * of its partitions, by their published counters, so whichever lane makes the sum reach the minimum
- * wakes it; the first to do so wins, the timer included. The woken fetch reads again from the start
- * and may well wait again: what counts as progress here is a good guess, not a promise.
+ * <p>It is registered on the lane of each partition. After an append, that lane sums the published
+ * byte counters of the fetch's partitions and wakes the fetch if the minimum is reached. Only the
+ * first wake-up counts, including the timeout. The byte count is an estimate, so the woken fetch
+ * reads again and may wait again.
  *
- * <p>The bad interleaving that registration must survive: the event loop reads, finds nothing; the
- * lane appends and sees no waiter; the event loop registers; nobody wakes it. Therefore each watch
- * carries the counter as it stood <em>before</em> the read, and the lane compares it again when it
- * takes the registration.
+ * <p>Registration must not miss an append that happens between the event loop's read and the
+ * registration. Each watch therefore carries the counter from <em>before</em> the read, and the
+ * lane compares it again when it registers the fetch.
  */
 public final class FetchWait {
 
   /**
-   * One partition of the fetch.
+   * The state of one partition before the fetch read it.
    *
-   * @param partition where to wait
-   * @param readableBytes {@link FetchSource#readableBytes} as it stood before the read, or {@link
+   * @param partition the partition to watch
+   * @param readableBytes {@link FetchSource#readableBytes} before the read, or {@link
    *     FetchSource#appendedBytes} for a follower
-   * @param follower whether the reader sees all that is in the log
-   * @param stableOffset the last stable offset before the read, for a reader of committed data; -1
-   *     for others, whose progress is any readable byte
-   * @param undecided whether records stood between the last stable offset and the high watermark
-   *     then: any progress may free more than it appends
+   * @param follower whether the reader may read up to the log end offset
+   * @param lastStableOffset the last stable offset before the read for a read_committed consumer,
+   *     otherwise -1
+   * @param hadUnstableRecords whether there were records between the last stable offset and the
+   *     high watermark, which a small marker can make readable
    */
   public record Watch(
       FetchSource partition,
@@ -51,22 +50,24 @@ public final class FetchWait {
       if (partition.lastStableOffset() == stableOffset) {
         return 0;
       }
-      // The end of a transaction frees what had been appended, and counted, before the read.
+      // Completing a transaction exposes records that were appended and counted before the read.
       return undecided ? Integer.MAX_VALUE : grownBytes;
     }
   }
 
-  /** Null once it is done. */
+  /** The wake-up callback; null once the fetch is done. */
   private final AtomicReference<@Nullable Runnable> whenReady;
 
   private final long missingBytes;
   private volatile List<Watch> watches;
 
   /**
-   * @param missingBytes how many more bytes are wanted, at least 1
-   * @param watches the partitions
-   * @param whenReady run once, on whichever thread wakes the fetch; it must only hand over to the
-   *     fetch's own event loop
+   * Creates a trigger.
+   *
+   * @param missingBytes the number of further bytes needed, at least 1
+   * @param watches one entry per partition
+   * @param onReady run once, on the thread that wakes the fetch; it must only hand off to the
+   *     fetch's event loop
    */
   public FetchWait(long missingBytes, List<Watch> watches, Runnable whenReady) {
     this.missingBytes = missingBytes;
@@ -74,7 +75,7 @@ public final class FetchWait {
     this.whenReady = new AtomicReference<>(whenReady);
   }
 
-  /** Register with every partition: one task for each lane that owns some of them. */
+  /** Registers the fetch with its partitions, using one task per lane. */
   public void start() {
     List<Watch> all = watches;
     Set<Lane> begun = new HashSet<>(4);
@@ -97,33 +98,34 @@ public final class FetchWait {
         watch.partition().onWait(this, watch);
       }
     }
-    wakeIfSatisfied(); // once, for what the lane did since the read
+    wakeIfSatisfied(); // covers appends between the read and this registration
   }
 
-  /** Whether it was woken, expired or cancelled: there is nothing left to do for it. */
+  /** Returns true if the fetch was woken, timed out or cancelled. */
   public boolean isDone() {
     return whenReady.get() == null;
   }
 
-  /** Wake the fetch unless that happened before. */
+  /** Wakes the fetch unless it is already done. */
   public void wake() {
     Runnable ready = whenReady.getAndSet(null);
     if (ready != null) {
       watches =
-          List.of(); // partitions may hold on to this object for a while, but to nothing behind it
+          // partitions may still reference this object, so release what it references
+          List.of();
       ready.run();
     }
   }
 
-  /** Never wake the fetch: its connection is gone. */
+  /** Cancels the fetch without waking it, because its connection has closed. */
   public void cancel() {
     whenReady.set(null);
     watches = List.of();
   }
 
   /**
-   * One of the partitions may have grown: wake the fetch if that, or all together, is enough. Most
-   * fetches want a single byte, and need not look at the hundreds of others then.
+   * Wakes the fetch if new data on this partition, alone or with the others, reaches the minimum.
+   * Most fetches need only one byte and never check the other partitions.
    */
   void onProgress(Watch grown) {
     long progress = grown.progress();
@@ -134,7 +136,7 @@ public final class FetchWait {
     }
   }
 
-  /** Wake the fetch if its partitions have grown enough. */
+  /** Wakes the fetch if its partitions together have enough new bytes. */
   public void wakeIfSatisfied() {
     long progress = 0;
     for (Watch watch : watches) {

@@ -3,12 +3,11 @@ package io.castellan.server.kafka.partition;
 import java.util.ArrayList;
 
 /**
- * The fetches that wait for one partition to grow. Owned by the partition's lane.
+ * The delayed fetches that wait for new data on one partition. Owned by the partition's lane.
  *
- * <p>A fetch over several partitions is woken by one of them and stays, done, in the lists of the
- * others. Telling them all would cost a task for each partition and fetch, so a list is swept
- * instead when it has doubled since the last sweep: never more than half of it, plus a few, is
- * dead.
+ * <p>A multi-partition fetch that one partition wakes stays, completed, in the queues of the
+ * others, because removing it would cost one task per partition. Instead, a queue purges completed
+ * fetches whenever it has doubled in size since the last purge.
  */
 final class FetchWaiters {
   private static final int SMALLEST_SWEEP = 16;
@@ -19,12 +18,12 @@ final class FetchWaiters {
   private final RestingFollowers resting = new RestingFollowers();
   private int sweepAt = SMALLEST_SWEEP;
 
-  /** Those who do not even wait. */
+  /** Returns the caught-up followers that are parked on this partition. */
   RestingFollowers resting() {
     return resting;
   }
 
-  /** Add a fetch, with its part that is about this partition. */
+  /** Adds a delayed fetch with its entry for this partition. */
   void add(FetchWait wait, FetchWait.Watch watch) {
     if (waits.size() >= sweepAt) {
       sweep();
@@ -32,7 +31,7 @@ final class FetchWaiters {
     waits.add(new Waiting(wait, watch));
   }
 
-  /** There is more to read: wake those that have enough now. */
+  /** Wakes the delayed fetches that now have enough data. */
   void onProgress() {
     if (waits.isEmpty()) {
       return;
@@ -46,7 +45,7 @@ final class FetchWaiters {
     sweep();
   }
 
-  /** What the partition answers has changed in kind (leadership, an error): wake everybody. */
+  /** Wakes all delayed fetches and parked followers, after a leadership change or an error. */
   void wakeAll() {
     waits.forEach(waiting -> waiting.fetch.wake());
     waits.clear();
@@ -54,7 +53,7 @@ final class FetchWaiters {
     resting.wakeAll();
   }
 
-  /** How many fetches stand in the list, the done ones included. */
+  /** Returns the number of queued fetches, including completed ones. */
   int size() {
     return waits.size();
   }

@@ -1,13 +1,14 @@
 package io.castellan.server.kafka.partition;
 
 /**
- * A follower asks its leader for records, and says by that what it has.
+ * The replication progress that a follower reports with a Fetch request.
  *
- * @param brokerId the follower's
- * @param brokerEpoch the registration that it fetches under; -1 when it does not say
- * @param leaderEpoch of the leader that answered: under another one it means nothing
- * @param fetchOffset it has all that is before
- * @param logStartOffset where its log begins; -1 when it does not say
+ * @param brokerId the follower's broker id
+ * @param brokerEpoch the follower's broker epoch, or -1 if the request has none
+ * @param leaderEpoch the leader epoch in which the fetch was served; the report is ignored in any
+ *     other
+ * @param fetchOffset the follower's log end offset
+ * @param logStartOffset the follower's log start offset, or -1 if the request has none
  */
 public record FollowerFetch(
     int brokerId, long brokerEpoch, int leaderEpoch, long fetchOffset, long logStartOffset) {}

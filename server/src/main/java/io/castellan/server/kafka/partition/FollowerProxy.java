@@ -8,10 +8,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A partition that follows a leader under one epoch, as seen by who asks that leader. Any thread.
+ * The replica fetcher's handle on a partition that follows one leader in one leader epoch.
+ * Thread-safe.
  *
- * <p>Each call but the first three hands over an answer of the leader and is told, on the
- * partition's lane, what is needed next. One is under way at a time.
+ * <p>Each method with a callback passes a leader's response to the partition's lane and reports the
+ * next action from there. Only one such call may be in flight.
  */
 public final class FollowerProxy {
   private final Partition partition;
@@ -22,75 +23,70 @@ public final class FollowerProxy {
     this.following = following;
   }
 
-  /** Which partition. */
   public TopicPartition topicPartition() {
     return partition.topicPartition();
   }
 
-  /** The topic's id; {@link Uuid#ZERO} when it has none. */
+  /** Returns the topic id, or {@link Uuid#ZERO} if the topic has none. */
   public Uuid topicId() {
     Uuid known = partition.topicId();
     return known == null ? Uuid.ZERO : known;
   }
 
-  /** The leading broker's id. */
+  /** Returns the leader's broker id. */
   public int leader() {
     return following.leader();
   }
 
-  /** The epoch under which that one leads. */
   public int leaderEpoch() {
     return following.leaderEpoch();
   }
 
-  /** Whether the partition still follows as this object says. */
+  /** Returns true if the partition still follows this leader in this leader epoch. */
   public boolean isCurrent() {
     return following.isCurrent();
   }
 
-  /** Whether the controller's last decision counts a broker among those in sync. */
+  /** Returns true if the broker is in the ISR of the latest LeaderAndIsr request. */
   public boolean hasInSync(int brokerId) {
     return partition.role().isr().contains(brokerId);
   }
 
-  /** Whether the leader has committed records that are not here, as far as it has been asked. */
+  /**
+   * Returns true if the leader's last reported high watermark is above this replica's log end
+   * offset.
+   */
   public boolean lags() {
     return following.leaderCommitted() > partition.view().logEndOffset();
   }
 
-  /** Begin, or go on after a rest. */
+  /** Starts following, or resumes after a backoff. */
   public void resume(Consumer<FollowerTurn> then) {
     run(Following::next, then);
   }
 
   /**
-   * The leader has sent records, or none.
+   * Appends the records of a Fetch response, which may be empty.
    *
-   * @param records as they came; the caller keeps them until it is told what is next
-   * @param highWatermark the leader's
-   * @param leaderStart where the leader's log begins
+   * @param records the fetched batches; the caller keeps the buffer until the callback runs
+   * @param highWatermark the leader's high watermark
    */
   public void onFetched(
       ByteBuf records, long highWatermark, long leaderStart, Consumer<FollowerTurn> then) {
     run(follower -> follower.onFetched(records, highWatermark, leaderStart), then);
   }
 
-  /** The leader has said where the logs part instead of sending records. */
+  /** Handles a Fetch response that has a diverging epoch instead of records. */
   public void onDiverging(EpochEnd end, Consumer<FollowerTurn> then) {
     cut(follower -> follower.onDiverging(end), then);
   }
 
-  /** The leader has said how far the epoch reaches that was asked for. */
+  /** Handles an OffsetForLeaderEpoch response. */
   public void onEpochEnd(EpochEnd end, Consumer<FollowerTurn> then) {
     cut(follower -> follower.onEpochEnd(end), then);
   }
 
-  /**
-   * The leader does not have the offset.
-   *
-   * @param leaderStart where its log begins
-   * @param leaderEnd where it ends
-   */
+  /** Handles OFFSET_OUT_OF_RANGE, given the leader's log start and end offsets. */
   public void onOutOfRange(long leaderStart, long leaderEnd, Consumer<FollowerTurn> then) {
     cut(follower -> follower.onOutOfRange(leaderStart, leaderEnd), then);
   }
@@ -104,7 +100,10 @@ public final class FollowerProxy {
     }
   }
 
-  /** To cut a log means to read it and to force files, which no event loop may wait for. */
+  /**
+   * Runs a step on the lane's own thread. Truncation reads and fsyncs files, which must not block
+   * an event loop.
+   */
   private void cut(Function<Following, FollowerTurn> work, Consumer<FollowerTurn> then) {
     partition.lane().executeUnlent(task(work, then));
   }

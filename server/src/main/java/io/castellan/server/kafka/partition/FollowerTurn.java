@@ -2,19 +2,22 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.replica.FollowerSync;
 
-/** What a partition that follows needs next. */
+/** The next action that the replica fetcher must take for a follower partition. */
 public sealed interface FollowerTurn {
   /**
-   * Records, or an answer.
+   * Send a request to the leader.
    *
    * @param step a {@link FollowerSync.Fetch} or {@link FollowerSync.AskEpochEnd}
-   * @param logStartOffset where its log begins
+   * @param logStartOffset the follower's log start offset
    */
   record Ask(FollowerSync.Step step, long logStartOffset) implements FollowerTurn {}
 
-  /** Time: its disk is full, or what came was damaged. Nothing was lost, and it is to be asked. */
+  /**
+   * Retry after a backoff, for example because the disk is full or the fetched batches were
+   * corrupt.
+   */
   record Rest() implements FollowerTurn {}
 
-  /** Nothing: it does not follow under this epoch any more, or its disk has failed. */
+  /** Stop fetching, because the leader epoch has changed or the disk has failed. */
   record End() implements FollowerTurn {}
 }

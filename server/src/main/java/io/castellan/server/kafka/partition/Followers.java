@@ -2,20 +2,23 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.TopicPartition;
 
-/** Whoever brings partitions that follow what their leaders have. Any thread. */
+/** Fetches records from leaders for this broker's follower partitions. Thread-safe. */
 public interface Followers {
   /**
-   * Whether leaders say in their answers to a fetch where a log has left theirs, as they do since
-   * Fetch 12; else they are asked before.
+   * Returns true if leaders report diverging epochs in Fetch responses (Fetch v12 and later).
+   * Otherwise followers send OffsetForLeaderEpoch before fetching.
    */
   boolean truncateOnFetch();
 
   /**
-   * A partition follows from now on, until {@link FollowerProxy#isCurrent} says no; then it was
-   * told to lead, to follow elsewhere or anew, or to stop.
+   * Starts fetching for a partition, until {@link FollowerProxy#isCurrent} turns false because its
+   * leader or leader epoch changed or it was stopped.
    */
   void follow(FollowerProxy follower);
 
-  /** {@link FollowerProxy#isCurrent} says no from now on of a partition that followed a leader. */
+  /**
+   * Reports that {@link FollowerProxy#isCurrent} has turned false for a partition that followed
+   * this leader.
+   */
   void left(TopicPartition partition, int leader);
 }

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * A partition's way along its leader's log under one epoch: cuts what the leader does not have,
- * appends what it sends. Owned by the partition's lane.
+ * Replicates a partition from one leader in one leader epoch: truncates the diverging part of the
+ * log and appends the fetched records. Owned by the partition's lane.
  */
 final class Following implements FollowedLog {
   private static final Logger logger = LoggerFactory.getLogger(Following.class);
@@ -30,7 +30,7 @@ final class Following implements FollowedLog {
   private final ReplicationCounts counts;
   private final Followers fetchers;
 
-  /** Whether the checkpoints may still speak of records that have been cut off. */
+  /** Whether the checkpoints may still cover records that have been truncated. */
   private boolean checkpointsAreOld;
 
   private volatile long leaderCommitted;
@@ -46,13 +46,15 @@ final class Following implements FollowedLog {
     this.sync = new FollowerSync(fetchers.truncateOnFetch(), this);
   }
 
-  /** The partition leads now, follows under another epoch, or has stopped. */
+  /**
+   * Stops following, because the partition became leader, got a new leader epoch or was stopped.
+   */
   void end() {
     ended = true;
     fetchers.left(partition.topicPartition(), leader);
   }
 
-  /** Whether the partition still follows like this. Any thread. */
+  /** Returns true if the partition still follows this leader in this leader epoch. Thread-safe. */
   boolean isCurrent() {
     return !ended;
   }
@@ -65,16 +67,16 @@ final class Following implements FollowedLog {
     return leaderEpoch;
   }
 
-  /** The leader's high watermark as it was last told. Any thread. */
+  /** Returns the high watermark from the leader's last Fetch response. Thread-safe. */
   long leaderCommitted() {
     return leaderCommitted;
   }
 
   /**
-   * Hands on what is needed next. Where records have been cut off, the checkpoints say so first, as
-   * in stock: after a crash, those that come in their place would count as read and forced long
-   * ago, and so their leader's epoch would seem to begin later than it did. On a full disk that is
-   * put off, and with it what comes next: the other partitions wait for this one's answer.
+   * Passes the next action to the fetcher. After a truncation, the checkpoints are rewritten first,
+   * as in Apache Kafka. Otherwise crash recovery would treat the newly fetched records as already
+   * flushed, skip them and miss the start of their leader epoch. If the disk is full, the partition
+   * backs off instead, because the fetcher's other partitions wait for this callback.
    */
   void answer(FollowerTurn next, Consumer<FollowerTurn> then) {
     if (checkpointsAreOld) {
@@ -90,7 +92,7 @@ final class Following implements FollowedLog {
     }
   }
 
-  /** Does what concerns this log alone, and says what the leader is to be asked then. */
+  /** Performs any pending truncation and returns the next request to send to the leader. */
   FollowerTurn next() {
     while (true) {
       FollowerSync.Step step = sync.next();
@@ -98,7 +100,8 @@ final class Following implements FollowedLog {
         truncate(cut);
       } else if (step instanceof FollowerSync.RestartAt restart) {
         logger.warn(
-            "log begun anew, the leader has deleted all that it had partition={} end={} start={}",
+            "Follower log ends below the leader's log start offset; deleting it and restarting"
+                + " there partition={} logEndOffset={} leaderLogStartOffset={}",
             partition.topicPartition(),
             logEndOffset(),
             restart.offset());
@@ -115,8 +118,9 @@ final class Following implements FollowedLog {
     if (cut.committed() > 0) {
       counts.onCommittedLost(cut.committed());
       logger.error(
-          "records lost that were committed: the leader was elected out of sync partition={}"
-              + " leader={} leaderEpoch={} from={} count={}",
+          "Truncating committed records that the new leader does not have, probably after an"
+              + " unclean leader election partition={} leader={} leaderEpoch={} fromOffset={}"
+              + " lostRecords={}",
           partition.topicPartition(),
           leader,
           leaderEpoch,
@@ -124,7 +128,8 @@ final class Following implements FollowedLog {
           cut.committed());
     } else if (cut.offset() < logEndOffset()) {
       logger.info(
-          "log cut to its leader's partition={} leader={} leaderEpoch={} from={} to={}",
+          "Truncating the follower log to match the leader partition={} leader={} leaderEpoch={}"
+              + " from={} to={}",
           partition.topicPartition(),
           leader,
           leaderEpoch,
@@ -141,7 +146,8 @@ final class Following implements FollowedLog {
       AppendResult result = log().append(records, leaderEpoch, nowMs(), AppendOrigin.REPLICATION);
       if (result.error() != ErrorCode.NONE) {
         logger.error(
-            "records of the leader refused partition={} leader={} reason={}",
+            "Rejected invalid records fetched from the leader and will retry partition={} leader={}"
+                + " reason={}",
             partition.topicPartition(),
             leader,
             result.message());
@@ -152,7 +158,8 @@ final class Following implements FollowedLog {
     }
     leaderCommitted = highWatermark;
     if (highWatermark > highWatermark()) {
-      // A new leader begins with what it has heard itself; what readers here have seen still holds.
+      // Never lower the high watermark: a new leader may report an older one than readers here have
+      // already seen.
       log().updateHighWatermark(highWatermark);
     }
     long start = Math.min(leaderStart, highWatermark());
@@ -176,7 +183,8 @@ final class Following implements FollowedLog {
   FollowerTurn onDiverging(EpochEnd end) {
     if (!sync.onDiverging(end)) {
       logger.error(
-          "leader contradicts itself partition={} leader={} answer={} end={}",
+          "Leader returned a diverging epoch that requires no truncation; will retry partition={}"
+              + " leader={} divergingEpoch={} logEndOffset={}",
           partition.topicPartition(),
           leader,
           end,

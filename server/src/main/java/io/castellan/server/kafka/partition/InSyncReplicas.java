@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of a partition that this broker leads and others follow: {@link Replicas} decides,
- * and here its wishes are asked for until they are granted or the controller decides anew. Owned by
- * the partition's lane.
+ * Manages the ISR of a replicated partition on its leader. {@link Replicas} decides which changes
+ * to propose; this class submits them and retries until they are committed or the controller sends
+ * new state. Owned by the partition's lane.
  */
 final class InSyncReplicas {
   private static final Logger log = LoggerFactory.getLogger(InSyncReplicas.class);
 
-  /** How long to wait before a change is asked for again that nobody has answered, or refused. */
+  /** The backoff before retrying an ISR change that failed or was rejected. */
   private static final long RETRY_MS = 500;
 
   private final TopicPartition topicPartition;
@@ -34,7 +34,9 @@ final class InSyncReplicas {
   private long restsUntilMs = Long.MIN_VALUE;
 
   /**
-   * @param onChange told, on the lane, that the ISR is another one now, or that it will not be
+   * Creates a manager.
+   *
+   * @param onIsrUpdate called on the lane when an ISR change is committed or rejected
    */
   InSyncReplicas(
       TopicPartition topicPartition,
@@ -64,7 +66,7 @@ final class InSyncReplicas {
         nowMs());
   }
 
-  /** This broker leads no more: a change that is under way is not asked for again. */
+  /** Gives up leadership. An in-flight ISR change is not retried. */
   void end() {
     replicas.onFollow();
   }
@@ -77,22 +79,22 @@ final class InSyncReplicas {
     return replicas.partitionEpoch();
   }
 
-  /** See {@link Replicas#highWatermark}. */
+  /** Returns the new high watermark; see {@link Replicas#highWatermark}. */
   long highWatermark(long current, long logEnd, int minInsyncReplicas) {
     return replicas.highWatermark(current, logEnd, minInsyncReplicas, nowMs());
   }
 
-  /** See {@link Replicas#lowWatermark}. */
+  /** Returns the low watermark; see {@link Replicas#lowWatermark}. */
   long lowWatermark(long logStart) {
     return replicas.lowWatermark(logStart);
   }
 
-  /** See {@link Replicas#commonStart}. */
+  /** Returns the highest log start offset in the ISR; see {@link Replicas#commonStart}. */
   long commonStart(long logStart) {
     return replicas.commonStart(logStart);
   }
 
-  /** A follower has all that is before the offset that it fetches from. */
+  /** Records a follower's fetch offset and expands the ISR if it has caught up. */
   void onFetch(FollowerFetch fetch, long logEnd, long highWatermark) {
     long nowMs = nowMs();
     if (replicas.onFetch(
@@ -107,12 +109,14 @@ final class InSyncReplicas {
     }
   }
 
-  /** A follower had all of the log until now, and has said so when it fetched last. */
+  /** Records that a parked follower was caught up as of its last fetch. */
   void onRested(int follower, long fetchedMs) {
     replicas.onRested(follower, fetchedMs);
   }
 
-  /** Has those leave the ISR that have not caught up for too long. */
+  /**
+   * Removes followers from the ISR that have not caught up within {@code replica.lag.time.max.ms}.
+   */
   void expire(long logEnd) {
     ask(replicas.shrinkage(logEnd, nowMs()));
   }
@@ -135,7 +139,7 @@ final class InSyncReplicas {
       if (written.leader() == brokerId
           && replicas.onWritten(written.leaderEpoch(), written.isr(), written.partitionEpoch())) {
         log.info(
-            "isr changed partition={} from={} to={} leaderEpoch={} partitionEpoch={}",
+            "ISR updated partition={} from={} to={} leaderEpoch={} partitionEpoch={}",
             topicPartition,
             before,
             written.isr(),
@@ -151,7 +155,7 @@ final class InSyncReplicas {
         && speaksOfMembers(refused.error())
         && replicas.onRefused(change, nowMs())) {
       log.info(
-          "isr not changed partition={} wanted={} reason={}",
+          "ISR change was rejected partition={} proposedIsr={} error={}",
           topicPartition,
           change.isr(),
           refused.error());
@@ -162,13 +166,17 @@ final class InSyncReplicas {
     if (answer instanceof IsrAnswer.Lost && replicas.isUnderWay(change)) {
       replicas.onLost(nowMs());
     }
-    log.debug("isr change not answered partition={} answer={}", topicPartition, answer);
+    log.debug(
+        "ISR change was not confirmed and will be retried partition={} result={}",
+        topicPartition,
+        answer);
     lane.schedule(RETRY_MS, () -> askAgain(change));
   }
 
   /**
-   * What speaks of epochs instead says that the state has moved on without our knowing: until the
-   * controller tells us, who was asked for may be in the ISR.
+   * Returns true if the error means that the proposed ISR was definitely not committed. An epoch
+   * error means that the partition state changed unnoticed, so the proposed members may be in the
+   * ISR until the controller says otherwise.
    */
   private static boolean speaksOfMembers(ErrorCode error) {
     return error == ErrorCode.INELIGIBLE_REPLICA

@@ -3,39 +3,37 @@ package io.castellan.server.kafka.partition;
 import io.castellan.kafka.protocol.ErrorCode;
 import java.util.List;
 
-/** What became of a change of the replicas in sync. */
+/** The result of a request to change the ISR. */
 public sealed interface IsrAnswer {
   /**
-   * The state stands as it says here, whether by this request or by an earlier one.
+   * The partition state after the change was committed, by this request or an earlier attempt.
    *
-   * @param leader broker id
-   * @param leaderEpoch of that leader
-   * @param isr broker ids of the replicas in sync
-   * @param recovering whether the leader was elected from outside the ISR, and has not yet
-   *     recovered
-   * @param partitionEpoch the state's version
+   * @param leader the leader's broker id
+   * @param isr the broker ids of the ISR
+   * @param recovering whether the leader was elected uncleanly and has not recovered yet
+   * @param partitionEpoch the version of the partition state
    */
   record Written(
       int leader, int leaderEpoch, List<Integer> isr, boolean recovering, int partitionEpoch)
       implements IsrAnswer {
-    /** Copies the list. */
+    /** Copies the ISR list. */
     public Written {
       isr = List.copyOf(isr);
     }
   }
 
   /**
-   * Nothing was written, and will not be by this request.
+   * This request changed nothing.
    *
-   * @param error {@code INELIGIBLE_REPLICA} or {@code OPERATION_NOT_ATTEMPTED}: a member may not
-   *     join now; {@code INVALID_UPDATE_VERSION}, {@code FENCED_LEADER_EPOCH} and others that speak
-   *     of epochs: the state has moved on, and the controller tells the leader of it
+   * @param error {@code INELIGIBLE_REPLICA} or {@code OPERATION_NOT_ATTEMPTED} if a replica may not
+   *     join now; {@code INVALID_UPDATE_VERSION}, {@code FENCED_LEADER_EPOCH} or another epoch
+   *     error if the partition state has changed, in which case the controller sends the new state
    */
   record Refused(ErrorCode error) implements IsrAnswer {}
 
   /**
-   * No answer, or none that says anything: there was no controller, or the connection broke. The
-   * change may have been written, or may yet be.
+   * The outcome is unknown, because there was no controller or the connection failed. The change
+   * may have been committed, or may still be.
    */
   record Lost() implements IsrAnswer {}
 }

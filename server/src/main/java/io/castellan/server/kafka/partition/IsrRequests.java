@@ -6,19 +6,19 @@ import io.castellan.server.kafka.replica.IsrChange;
 import java.util.function.Consumer;
 
 /**
- * The way by which a leader has the replicas in sync written down where the controller looks when
- * the leader is gone. Any thread may ask, and one thread's questions about one partition arrive in
- * their order.
+ * Persists a leader's ISR changes in the partition state from which the controller elects leaders.
+ * Thread-safe; one thread's requests for a partition are sent in order.
  */
 @FunctionalInterface
 public interface IsrRequests {
   /**
-   * Have a change written.
+   * Submits an ISR change.
    *
-   * @param topicId {@link Uuid#ZERO} for a topic without one
-   * @param change its epochs are the condition: nothing is written when either has moved on
-   * @param whenDone told once, on any thread, and within the time that requests may take: a leader
-   *     has one change under way at a time, and asks for a lost one again
+   * @param topicId the topic id, or {@link Uuid#ZERO} if the topic has none
+   * @param change the change, which is committed only if its leader epoch and partition epoch are
+   *     still current
+   * @param callback called once, on any thread, within the request timeout; the leader has one
+   *     change in flight at a time and retries one whose outcome is unknown
    */
   void ask(
       TopicPartition topicPartition, Uuid topicId, IsrChange change, Consumer<IsrAnswer> whenDone);

@@ -6,22 +6,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the controller decided about one partition, as it tells the brokers that hold it.
+ * The state of one partition in a LeaderAndIsr request from the controller.
  *
- * @param topicPartition which partition
- * @param topicId the topic's id; {@link Uuid#ZERO} for a topic without one
- * @param leader the leading broker's id; -1 when there is none
- * @param leaderEpoch grows with every change of leader or ISR that the controller makes
- * @param isr ids of the replicas in sync
- * @param replicas ids of all replicas, in order of preference
- * @param partitionEpoch version of the partition's state znode: the condition of the leader's next
- *     change of the ISR
+ * @param topicId the topic id, or {@link Uuid#ZERO} if the topic has none
+ * @param leader the leader's broker id, or -1 if there is none
+ * @param leaderEpoch incremented whenever the controller changes the leader or the ISR
+ * @param isr the broker ids of the ISR
+ * @param replicas the broker ids of all replicas, in order of preference
+ * @param partitionEpoch the version of the partition state znode, on which the leader's next ISR
+ *     change is conditional
  * @param isNew whether the partition was just created, so that its log may be created even while a
  *     log directory is offline
- * @param topicConfig the topic's own settings as they stand in its config znode; what is absent has
- *     the broker's default
- * @param adding those of the replicas that a reassignment adds
- * @param removing those of them that it takes away
+ * @param topicConfig the overrides from the topic's config znode
+ * @param addingReplicas the replicas that a reassignment is adding
+ * @param removingReplicas the replicas that a reassignment is removing
  */
 public record LeaderAndIsr(
     TopicPartition topicPartition,
@@ -45,7 +43,7 @@ public record LeaderAndIsr(
     removing = List.copyOf(removing);
   }
 
-  /** Of a partition that stays where it is. */
+  /** Creates the state of a partition that is not being reassigned. */
   public LeaderAndIsr(
       TopicPartition topicPartition,
       Uuid topicId,
@@ -70,7 +68,10 @@ public record LeaderAndIsr(
         List.of());
   }
 
-  /** Whether nobody leads, and another replica will that is in sync, once its broker is back. */
+  /**
+   * Returns true if the partition has no leader and another ISR member can lead once its broker
+   * returns.
+   */
   boolean waitsForOtherThan(int brokerId) {
     return leader < 0 && isr.stream().anyMatch(id -> id != brokerId);
   }

@@ -15,21 +15,21 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
 
 /**
- * Brings the copy of a log that is being moved up to what the log has, a piece at a time. Whoever
- * owns the copy calls; the log is only read.
+ * Copies a log into its future log, one chunk at a time. Runs on the lane that currently owns the
+ * future log, and only reads the source.
  */
 final class LogCopier {
-  /** The copy has all that the log has. */
+  /** Returned when the future log has caught up with the source. */
   static final int NOTHING_LEFT = -1;
 
   private static final int PIECE_BYTES = 1 << 20;
 
-  /** How much is copied at most while the partition's lane holds still. */
+  /** The maximum number of chunks to copy while the partition's lane is blocked for the swap. */
   private static final int MOST_PIECES_WHILE_HELD = 4;
 
   /**
-   * Cuts the copy to what the log still has: records of another leader's epoch may stand in their
-   * place by now (KIP-101), whether the copy is an earlier process's or the log was cut under it.
+   * Truncates the future log to where it diverges from the source (KIP-101). They can diverge if
+   * the future log is from an earlier process or the source was truncated during the move.
    */
   void agree(LogMove move) {
     PartitionLog future = future(move);
@@ -48,7 +48,7 @@ final class LogCopier {
     move.deletions().run(Long.MAX_VALUE);
   }
 
-  /** Up to where two logs are the same: the end of the last epoch that both know (KIP-279). */
+  /** Returns the end offset of the last leader epoch that both logs have in common (KIP-279). */
   private static long sharedEnd(LogView one, LogView other) {
     int epoch = Math.min(one.latestLeaderEpoch(), other.latestLeaderEpoch());
     while (true) {
@@ -62,20 +62,20 @@ final class LogCopier {
   }
 
   /**
-   * Copies the next piece.
+   * Copies the next chunk.
    *
-   * @return its bytes, or {@link #NOTHING_LEFT}
+   * @return the number of bytes copied, or {@link #NOTHING_LEFT}
    */
   int copySome(LogMove move, long nowMs) {
     PartitionLog future = future(move);
     LogView source = move.partition().view();
     if (source.truncations() != move.truncations()) {
       agree(move);
-      return 0; // and a newer view from here on
+      return 0; // the next call takes a fresh view
     }
     long at = future.logEndOffset();
     if (at < source.logStartOffset()) {
-      // Deleted faster than it is copied: what the copy has is of no use.
+      // The source's log start offset has passed the future log's end, so restart from there.
       future.truncateFullyAndStartAt(source.logStartOffset(), nowMs);
       move.deletions().run(Long.MAX_VALUE);
       at = future.logEndOffset();
@@ -87,7 +87,8 @@ final class LogCopier {
           move.partition().log().directory(),
           "a file was deleted during the move; start the move again");
     }
-    if (slice == null) { // Deleted since the view was sampled: the next one tells.
+    if (slice == null) {
+      // If the offset was deleted after the view was taken, retry with the next view.
       return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? 0 : NOTHING_LEFT;
     }
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());
@@ -96,7 +97,9 @@ final class LogCopier {
       AppendResult result = future.append(bytes, -1, nowMs, AppendOrigin.REPLICATION);
       if (result.error() != ErrorCode.NONE) {
         throw StorageException.corrupt(
-            slice.path(), slice.position(), "cannot be copied: " + result.message());
+            slice.path(),
+            slice.position(),
+            "cannot copy the batch to the future log: " + result.message());
       }
       return slice.sizeInBytes();
     } finally {
@@ -106,9 +109,9 @@ final class LogCopier {
   }
 
   /**
-   * Copies what little there is left while nobody appends to the log.
+   * Copies the last few chunks while appends to the source are blocked.
    *
-   * @return false if that was too much: the copy has to follow for longer
+   * @return false if too much remains, so that the future log must keep catching up
    */
   boolean copyRest(LogMove move, long nowMs) {
     for (int i = 0; i < MOST_PIECES_WHILE_HELD; i++) {
@@ -123,7 +126,8 @@ final class LogCopier {
   private static PartitionLog future(LogMove move) {
     PartitionLog future = move.future();
     if (future == null) {
-      throw new IllegalStateException("copy of " + move.topicPartition() + " is not open");
+      throw new IllegalStateException(
+          "The future log of " + move.topicPartition() + " is not open");
     }
     return future;
   }

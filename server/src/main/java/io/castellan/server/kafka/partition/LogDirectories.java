@@ -22,19 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's {@code log.dirs}: which are online, what lies where, and whose they are. Any thread.
+ * The broker's {@code log.dirs}: which directories are online, which partitions each holds, and
+ * which broker and cluster they belong to. Thread-safe.
  *
- * <p>A directory whose disk fails goes offline, loudly, and stays so until the next start; the
- * others serve on. A directory that is in use, or belongs to another broker or cluster, is no
- * failing disk: the broker refuses to start.
+ * <p>A directory whose disk fails goes offline until the next restart, and the others keep serving.
+ * If a directory is locked by another process or belongs to another broker or cluster, the broker
+ * refuses to start.
  */
 public final class LogDirectories implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogDirectories.class);
 
-  /** A copy that an earlier process has begun to move a log by. */
+  /** The location of a future log left by a previous process. */
   record Future(LogDirectory directory, Path path) {}
 
-  /** How many wishes of {@link #prefer} are remembered at most. */
+  /** The maximum number of preferences that {@link #prefer} remembers. */
   private static final int MOST_PREFERRED = 10_000;
 
   private final Map<Path, LogDirectory> opened;
@@ -44,7 +45,10 @@ public final class LogDirectories implements AutoCloseable {
   private final ConcurrentHashMap<LogDirectory, Integer> counts = new ConcurrentHashMap<>();
   private final Map<TopicPartition, Future> futures = new ConcurrentHashMap<>();
 
-  /** Where the second log of a partition lies that has two, of which neither can be deleted. */
+  /**
+   * The directory of the second log of each partition that has two diverging logs, neither of which
+   * can be deleted safely.
+   */
   private final Map<TopicPartition, LogDirectory> disputed = new ConcurrentHashMap<>();
 
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
@@ -57,9 +61,10 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Lock the directories and read their checkpoints.
+   * Locks the directories and reads their checkpoints.
    *
-   * @throws StorageException when one is in use or makes no sense, or none is online
+   * @throws StorageException if a directory is locked by another process or has invalid contents,
+   *     or none is online
    */
   public static LogDirectories open(List<Path> paths) {
     Map<Path, LogDirectory> opened = new LinkedHashMap<>();
@@ -93,17 +98,17 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /**
-   * Logs that someone deleted while the broker was down are treated like those of a replaced disk.
-   */
+  /** Treats logs that were deleted while the broker was down like those of a replaced disk. */
   private void markVanished(LogDirectory directory) {
     Map<TopicPartition, Long> gone = new TreeMap<>(directory.vanished());
-    gone.keySet().removeIf(places::containsKey); // moved to another directory
+    gone.keySet().removeIf(places::containsKey); // these were moved to another directory
     if (gone.isEmpty()) {
       return;
     }
     log.warn(
-        "Partition directories that had records are missing. Replicated partitions are copied from their leaders; the others start empty unless the directories are restored while the broker is stopped directory={} count={} lastHighWatermarks={}",
+        "Partition directories that had records are missing. Replicated partitions are copied from"
+            + " their leaders; the others start empty unless the directories are restored while the"
+            + " broker is stopped directory={} count={} lastHighWatermarks={}",
         directory.path(),
         gone.size(),
         gone.entrySet().stream().limit(10).toList());
@@ -121,7 +126,8 @@ public final class LogDirectories implements AutoCloseable {
       counts.merge(directory, 1, Integer::sum);
       return;
     }
-    // The end of a move was interrupted. One of the two may have been written since.
+    // A move was interrupted during its final swap. One of the two logs may have been appended to
+    // since.
     Path first = other.directoryOf(partition);
     Path second = directory.directoryOf(partition);
     if (LogTail.isWithin(second, first)) {
@@ -137,10 +143,10 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Check that a partition has one log only.
+   * Checks that a partition has only one log.
    *
-   * @throws StorageException if it has two, and each has something that the other has not: a disk
-   *     that had failed before a log on it could be deleted works again, say
+   * @throws StorageException if it has two diverging logs, for example because a disk failed before
+   *     its log could be deleted and later came back
    */
   void checkUndisputed(TopicPartition partition) {
     LogDirectory second = disputed.get(partition);
@@ -148,11 +154,14 @@ public final class LogDirectories implements AutoCloseable {
     if (second != null && first != null) {
       throw StorageException.refused(
           second.directoryOf(partition),
-          "second log of the partition (expected: only " + first.directoryOf(partition) + ")");
+          "the partition has two diverging logs; stop the broker and move one of them away (the"
+              + " other is "
+              + first.directoryOf(partition)
+              + ")");
     }
   }
 
-  /** Delete the log of a partition that is not open, or both of them. */
+  /** Deletes the unopened log of a partition, or both logs if it has two. */
   void deleteUnopened(TopicPartition partition, DeletionQueue deletions, long dueMs) {
     for (LogDirectory one :
         new LogDirectory[] {places.get(partition), disputed.remove(partition)}) {
@@ -164,21 +173,22 @@ public final class LogDirectories implements AutoCloseable {
 
   private static void deleteDuplicate(TopicPartition partition, LogDirectory directory, Path kept) {
     log.warn(
-        "second log of a partition deleted, left by an interrupted move directory={} kept={}",
+        "Deleting a duplicate log left by an interrupted move between log directories directory={}"
+            + " kept={}",
         directory.directoryOf(partition),
         kept);
     directory.deleteDuplicate(partition);
   }
 
-  /** Be told, once for each, of directories that go offline from now on. */
+  /** Registers a listener that is called once for each directory that goes offline from now on. */
   public void onOffline(Consumer<Path> listener) {
     onOffline = listener;
   }
 
   /**
-   * The broker id that the directories were written by; -1 when they are new.
+   * Returns the broker id in the directories' {@code meta.properties}, or -1 if there is none.
    *
-   * @throws StorageException when they disagree
+   * @throws StorageException if the directories disagree
    */
   public int brokerId() {
     int id = -1;
@@ -200,7 +210,7 @@ public final class LogDirectories implements AutoCloseable {
     return id;
   }
 
-  /** Whether one of the directories was never used. */
+  /** Returns true if any online directory has never been used. */
   public boolean areNew() {
     return online().stream().anyMatch(LogDirectories::isNew);
   }
@@ -210,28 +220,31 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Check whose the directories are, and say so in those that are new.
+   * Verifies that the directories belong to this broker and cluster, and writes {@code
+   * meta.properties} where it is missing.
    *
-   * @param assigned the partitions that the cluster believes this broker to have; looked at only if
-   *     a directory {@link #areNew is new}
-   * @throws StorageException when one belongs to another broker or cluster
+   * @param assigned the partitions assigned to this broker; used only if a directory {@link #areNew
+   *     is new}
+   * @throws StorageException if a directory belongs to another broker or cluster
    */
   public void takeIdentity(
       int brokerId, String clusterId, Collection<TopicPartition> assigned, long nowMs) {
-    // All are checked before any is written to: a new disk beside a refused one would else belong
-    // to the cluster that a mistaken zookeeper.connect names, and be refused once that is mended.
+    // Check all directories before writing any. Otherwise a wrong zookeeper.connect would stamp a
+    // new disk with the wrong cluster id, and the disk would be rejected once the config is fixed.
     online().forEach(directory -> checkOwner(directory, brokerId, clusterId));
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
         NewDisks.mark(directory, assigned);
-        directory.distrust(); // it is not new any more when the next start looks
+        // persisted, because the directory no longer looks new at the next startup
+        directory.distrust();
         mayLackRecords = true;
       }
       mayLackRecords |= directory.mayLackRecords();
       if (meta == null && !isNew(directory)) {
         log.warn(
-            "Directory has logs but no meta.properties; assuming that they are this broker's directory={} brokerId={} clusterId={}",
+            "Directory has logs but no meta.properties; assuming that they are this broker's"
+                + " directory={} brokerId={} clusterId={}",
             directory.path(),
             brokerId,
             clusterId);
@@ -252,7 +265,10 @@ public final class LogDirectories implements AutoCloseable {
               + meta.clusterId()
               + " (expected: "
               + clusterId
-              + ", the id in ZooKeeper: this directory is of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its dataDir: deleting this file lets the broker start, but does not bring the topics back");
+              + ", the id in ZooKeeper: this directory is of another cluster). Check"
+              + " zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its"
+              + " dataDir: deleting this file lets the broker start, but does not bring the topics"
+              + " back");
     }
     if (meta != null && meta.brokerId() >= 0 && meta.brokerId() != brokerId) {
       throw StorageException.refused(
@@ -270,19 +286,19 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Whether logs here may lack what they had when a broker last ran on them: their machine went
-   * down under it, their disk had failed, or a new one stands in the place of another. Known after
-   * {@link #takeIdentity}, and until {@link #onIntroduced}. Any thread.
+   * Returns true if the logs may have lost records since the broker last ran, because the host
+   * crashed or a disk failed or was replaced. Valid from {@link #takeIdentity} until {@link
+   * #onIntroduced}. Thread-safe.
    */
   public boolean mayLackRecords() {
     return mayLackRecords;
   }
 
   /**
-   * A controller has heard of that, and decided who leads: whatever is in sync from now on has
-   * caught up since. To say it again, now or at the next start, would do harm.
+   * Clears the possible-data-loss flag once the controller has acted on it. Any replica in the ISR
+   * from now on has caught up, so reporting the loss again would wrongly remove it.
    *
-   * @return whether it has been said
+   * @return true if the flag was set
    */
   public boolean onIntroduced() {
     boolean before = mayLackRecords;
@@ -292,9 +308,9 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Logs are opened from now on.
+   * Removes the clean shutdown files before any log is opened.
    *
-   * @throws StorageException when no directory takes note of that
+   * @throws StorageException if this fails in every directory
    */
   void markInUse() {
     for (LogDirectory directory : online()) {
@@ -309,7 +325,7 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** The directories that work, in the order of their configuration. */
+  /** Returns the online directories in config order. */
   public List<LogDirectory> online() {
     List<LogDirectory> online = new ArrayList<>();
     for (LogDirectory directory : opened.values()) {
@@ -321,9 +337,9 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Check that the broker has a place for its logs.
+   * Checks that at least one directory is online.
    *
-   * @throws StorageException of the last that has failed, when none works
+   * @throws StorageException the most recent failure, if none is online
    */
   public void checkOnline() {
     StorageException last = lastFailure;
@@ -332,35 +348,38 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** The directories that have failed. */
+  /** Returns the directories that have failed. */
   public List<Path> offline() {
     return List.copyOf(offline.keySet());
   }
 
-  /** Those that had failed when this broker started, so that nobody knows which logs lie there. */
+  /**
+   * Returns the directories that were already offline at startup, whose logs are therefore unknown.
+   */
   List<Path> unread() {
     return unread;
   }
 
-  /** Whether a directory has failed. */
+  /** Returns true if the directory has failed. */
   public boolean isOffline(LogDirectory directory) {
     return offline.containsKey(directory.path());
   }
 
-  /** The partitions that lie in the directories, opened or not. */
+  /** Returns the directory of every partition on disk, whether or not its log is open. */
   public Map<TopicPartition, LogDirectory> places() {
     return Map.copyOf(places);
   }
 
-  /** Where a partition lies; null when it does not. */
+  /** Returns the directory that holds a partition, or null if there is none. */
   @Nullable LogDirectory placeOf(TopicPartition partition) {
     return places.get(partition);
   }
 
   /**
-   * Choose a directory for a new partition: the online one with the fewest.
+   * Assigns a new partition to its preferred directory, or else to the online directory with the
+   * fewest partitions.
    *
-   * @return null when none is online
+   * @return the directory, or null if none is online
    */
   @Nullable LogDirectory choose(TopicPartition partition) {
     LogDirectory best = preferred.remove(partition);
@@ -383,14 +402,14 @@ public final class LogDirectories implements AutoCloseable {
     return best;
   }
 
-  /** A partition lies in a directory from now on, wherever it was before. */
+  /** Records that a partition is now in this directory. */
   void place(TopicPartition partition, LogDirectory directory) {
     forget(partition);
     places.put(partition, directory);
     counts.merge(directory, 1, Integer::sum);
   }
 
-  /** Have a partition that is not here yet made in a directory, should it come. */
+  /** Sets the directory in which to create a partition that this broker does not host yet. */
   void prefer(TopicPartition partition, LogDirectory directory) {
     if (preferred.size() < MOST_PREFERRED) {
       preferred.put(partition, directory);
@@ -398,9 +417,9 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * One of {@code log.dirs} by an absolute path; null if it is none of them.
+   * Returns the entry of {@code log.dirs} with this absolute path, or null if there is none.
    *
-   * @param path as a client has sent it
+   * @param path the path from a client request
    */
   @Nullable Path configured(String path) {
     try {
@@ -414,12 +433,15 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** The directory of a path, if it works. */
+  /** Returns the directory with this path, or null if it is offline or unknown. */
   @Nullable LogDirectory online(Path path) {
     return offline.containsKey(path) ? null : opened.get(path);
   }
 
-  /** The copy of a partition's log that an earlier process has left; to be gone on with, once. */
+  /**
+   * Removes and returns the future log that a previous process left for a partition, or null if
+   * there is none.
+   */
   @Nullable Future takeFuture(TopicPartition partition) {
     return futures.remove(partition);
   }
@@ -431,20 +453,25 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** A directory's disk has failed. */
+  /** Takes a directory offline after a disk failure. */
   void takeOffline(Path path, StorageException why) {
     if (offline.putIfAbsent(path, String.valueOf(why.getMessage())) == null) {
-      log.error("log directory offline directory={} reason={}", path, why.getMessage());
+      log.error(
+          "Log directory is offline after a storage failure; fix the disk and restart the broker"
+              + " directory={} reason={}",
+          path,
+          why.getMessage());
       lastFailure = why;
       LogDirectory directory = opened.get(path);
       if (directory != null) {
-        directory.distrust(); // first: with the last directory the broker ends
+        // before the listener, which shuts the broker down if this was the last directory
+        directory.distrust();
       }
       onOffline.accept(path);
     }
   }
 
-  /** Give the locks back. */
+  /** Releases the directory locks. */
   @Override
   public void close() {
     opened.values().forEach(LogDirectory::close);

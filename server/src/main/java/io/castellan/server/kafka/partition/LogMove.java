@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log on its way to another log directory (KIP-113). Its copy, the future log, belongs to the
- * mover's lane while it catches up and to the partition's lane for the moment in which it takes the
- * log's place; whoever hands it over says so in {@link #hand}.
+ * The state of one log's move to another log directory (KIP-113). The future log is owned by the
+ * mover's lane while it catches up, and by the partition's lane during the final swap. Ownership
+ * changes through {@link #hand}.
  */
 public final class LogMove {
   private final Partition partition;
@@ -23,11 +23,14 @@ public final class LogMove {
   private volatile boolean cancelled;
   private volatile @Nullable PartitionLog future;
 
-  /** How often the log had been cut when the copy was last known to agree with it. */
+  /** The source log's truncation count when the future log was last known to match it. */
   private int truncations;
 
   /**
-   * @param leftover the directory of a copy that an earlier process has begun; null for a new one
+   * Creates a move.
+   *
+   * @param existingDirectory the future log's directory from a previous process, or null to create
+   *     one
    */
   LogMove(Partition partition, LogDirectory target, @Nullable Path leftover, Lane owner) {
     this.partition = partition;
@@ -40,7 +43,6 @@ public final class LogMove {
     return partition;
   }
 
-  /** Whose log it is. */
   public TopicPartition topicPartition() {
     return partition.topicPartition();
   }
@@ -49,12 +51,14 @@ public final class LogMove {
     return target;
   }
 
-  /** The one of {@code log.dirs} that the log goes to. Any thread. */
+  /** Returns the destination log directory. Thread-safe. */
   public Path targetDirectory() {
     return target.path();
   }
 
-  /** Of the copy, which nobody reads: they need not wait. */
+  /**
+   * Returns the future log's deletion queue. The log has no readers, so deletions need no delay.
+   */
   DeletionQueue deletions() {
     return deletions;
   }
@@ -63,7 +67,7 @@ public final class LogMove {
     return leftover;
   }
 
-  /** The copy as it is now; null while it is being opened. Any thread. */
+  /** Returns the current view of the future log, or null until it is open. Thread-safe. */
   public @Nullable LogView view() {
     PartitionLog opened = future;
     return opened == null ? null : opened.view();
@@ -77,7 +81,7 @@ public final class LogMove {
     future = log;
   }
 
-  /** By the present owner: the copy is another lane's from now on. */
+  /** Transfers the future log to another lane. Called by the current owner. */
   void hand(Lane next) {
     owner = next;
   }
@@ -90,7 +94,7 @@ public final class LogMove {
     owner.assertOwner();
   }
 
-  /** The copy is not wanted any more. Any thread. */
+  /** Cancels the move. Thread-safe. */
   void cancel() {
     cancelled = true;
   }

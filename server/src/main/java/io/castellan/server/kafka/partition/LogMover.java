@@ -20,22 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves logs from one of the {@code log.dirs} to another while they are being written and read
- * (KIP-113): a copy in {@code <partition>.<unique>-future} follows the log as a replica would, on a
- * lane that may wait for disks, all moves by turns. Once it has all of it, the partition's lane
- * holds still for the last few records and lets the copy take the log's place.
+ * Moves logs between {@code log.dirs} while they are being written and read (KIP-113). A future log
+ * in {@code <partition>.<unique>-future} copies the source on a lane that may block on disk, and
+ * concurrent moves take turns. Once it has caught up, the partition's lane copies the last few
+ * records and swaps the logs.
  *
- * <p>A kill leaves the copy, with which the move goes on when the partition is served again. A kill
- * between the two renames of the swap leaves two logs of the partition, alike to the last record;
- * {@link LogDirectories} keeps one of them at the next start.
+ * <p>After a crash, the move resumes from the existing future log when the partition is served
+ * again. A crash between the two renames of the swap leaves two identical logs, of which {@link
+ * LogDirectories} keeps one at startup.
  *
- * <p>Owned by its lane, but for what says otherwise.
+ * <p>Owned by its lane, except for methods marked thread-safe.
  */
 public final class LogMover implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogMover.class);
   private static final long RETRY_MS = 1000;
 
-  /** After how long a move that is held back looks whether it still is. */
+  /** The longest that a throttled move sleeps before it checks the rate again. */
   private static final long HELD_BACK_MS = 1000;
 
   private final Partitions partitions;
@@ -46,9 +46,11 @@ public final class LogMover implements AutoCloseable {
   private boolean stopped;
 
   /**
-   * @param lane the owner, which may be made to wait by disks; started
-   * @param bytesPerSecond how much all moves may copy, {@link Long#MAX_VALUE} for any amount; any
-   *     thread
+   * Creates a manager.
+   *
+   * @param lane the owning lane, already started, which may block on disk
+   * @param bytesPerSecond a thread-safe supplier of the rate limit for all moves, {@link
+   *     Long#MAX_VALUE} for none
    */
   public LogMover(Partitions partitions, Lane lane, LongSupplier bytesPerSecond) {
     this.partitions = partitions;
@@ -58,20 +60,20 @@ public final class LogMover implements AutoCloseable {
     partitions.onDeleted(this::cancel);
   }
 
-  /** The moves that are under way. Any thread. */
+  /** Returns the moves in progress. Thread-safe. */
   public Collection<LogMove> moves() {
     return List.copyOf(moves.values());
   }
 
   /**
-   * Have a partition's log lie in a directory. Any thread.
+   * Starts moving a partition's log to a directory. Thread-safe.
    *
-   * @param directory as a client names it
-   * @return {@code NONE} if it will be there, or is; {@code LOG_DIR_NOT_FOUND} if that is none of
-   *     this broker's; {@code INVALID_TOPIC_EXCEPTION} if the topic's name is too long for the name
-   *     of a copy; {@code KAFKA_STORAGE_ERROR} if either directory has failed; {@code
-   *     REPLICA_NOT_AVAILABLE} if the partition is not served here: should it be made here later,
-   *     it will be in that directory
+   * @param directory the path from the client request
+   * @return {@code NONE} if the log is there or being moved there; {@code LOG_DIR_NOT_FOUND} if the
+   *     path is not in {@code log.dirs}; {@code INVALID_TOPIC_EXCEPTION} if the topic name is too
+   *     long for a future log; {@code KAFKA_STORAGE_ERROR} if either directory is offline; {@code
+   *     REPLICA_NOT_AVAILABLE} if the partition is not hosted here, in which case it will be
+   *     created in that directory if it is assigned later
    */
   public ErrorCode move(TopicPartition topicPartition, String directory) {
     LogDirectories directories = partitions.directories();
@@ -99,7 +101,10 @@ public final class LogMover implements AutoCloseable {
     cancel(topicPartition);
     if (!partition.logDirectory().equals(target.path())) {
       if (!LogDirectory.canMove(topicPartition)) {
-        log.warn("log not moved, its topic's name is too long partition={}", topicPartition);
+        log.warn(
+            "Cannot move the log to another directory because the topic name is too long"
+                + " partition={}",
+            topicPartition);
         return ErrorCode.INVALID_TOPIC_EXCEPTION;
       }
       begin(new LogMove(partition, target, null, lane));
@@ -107,7 +112,7 @@ public final class LogMover implements AutoCloseable {
     return ErrorCode.NONE;
   }
 
-  /** A partition is served: if an earlier process had begun to move it, that goes on. */
+  /** Resumes a move that a previous process started, once the partition is served. */
   private void resume(Partition partition) {
     TopicPartition topicPartition = partition.topicPartition();
     LogDirectories.Future left = partitions.directories().takeFuture(topicPartition);
@@ -119,7 +124,7 @@ public final class LogMover implements AutoCloseable {
   private void begin(LogMove move) {
     if (moves.putIfAbsent(move.topicPartition(), move) == null) {
       log.info(
-          "log moving partition={} from={} to={}",
+          "Moving log to another directory partition={} from={} to={}",
           move.topicPartition(),
           move.partition().logDirectory(),
           move.targetDirectory());
@@ -134,13 +139,13 @@ public final class LogMover implements AutoCloseable {
     }
   }
 
-  /** Give up a move, if there is one. Any thread. */
+  /** Cancels a partition's move, if there is one. Thread-safe. */
   public void cancel(TopicPartition topicPartition) {
     LogMove move = moves.remove(topicPartition);
     if (move != null) {
       move.cancel();
       letCompact(move);
-      log.info("log move given up partition={}", topicPartition);
+      log.info("Cancelled the move to another log directory partition={}", topicPartition);
     }
   }
 
@@ -152,7 +157,7 @@ public final class LogMover implements AutoCloseable {
   private void open(LogMove move) {
     Path leftover = move.leftover();
     if (leftover != null && move.partition().logDirectory().equals(move.targetDirectory())) {
-      // It is there already: this is what a move has left that came to its end otherwise.
+      // The log is already in the target directory, so this future log is obsolete.
       move.cancel();
     }
     move.opened(
@@ -195,7 +200,10 @@ public final class LogMover implements AutoCloseable {
     theirs.execute(() -> attempt(move, () -> swap(move)));
   }
 
-  /** On the partition's lane: nothing is appended meanwhile. */
+  /**
+   * Copies the remaining records and swaps the logs. Runs on the partition's lane, so no append can
+   * interleave.
+   */
   private void swap(LogMove move) {
     Partition partition = move.partition();
     boolean gone = partition.isOffline() || partition.log().isClosed();
@@ -212,7 +220,7 @@ public final class LogMover implements AutoCloseable {
     partition.onMoveEnded(move);
     moves.remove(move.topicPartition(), move);
     log.info(
-        "log moved partition={} to={} end={}",
+        "Moved log to another directory partition={} to={} logEndOffset={}",
         move.topicPartition(),
         move.targetDirectory(),
         partition.view().logEndOffset());
@@ -221,21 +229,26 @@ public final class LogMover implements AutoCloseable {
   private static PartitionLog future(LogMove move) {
     PartitionLog future = move.future();
     if (future == null) {
-      throw new IllegalStateException("copy of " + move.topicPartition() + " is not open");
+      throw new IllegalStateException(
+          "The future log of " + move.topicPartition() + " is not open");
     }
     return future;
   }
 
-  /** The copy goes; whatever it holds is in the log. */
+  /** Deletes the future log of a cancelled move. The source log has all its records. */
   private void discard(LogMove move) {
-    letCompact(move); // again: it may have been given up before the partition heard of it
+    // repeated, because the move may have been cancelled before the partition registered it
+    letCompact(move);
     PartitionLog future = move.future();
     if (future != null) {
       move.target().deleteNow(future);
     }
   }
 
-  /** On the owner of the move: a disk that fails ends the move, a full one puts it off. */
+  /**
+   * Runs a step on the lane that owns the move. A disk failure ends the move, and a full disk
+   * postpones it.
+   */
   private void attempt(LogMove move, Runnable work) {
     if (move.ownedBy(lane) && stopped) {
       leave(move);
@@ -250,14 +263,18 @@ public final class LogMover implements AutoCloseable {
 
   private void onFailure(LogMove move, StorageException failed) {
     if (failed.isFull()) {
-      log.warn("log move waits partition={} reason={}", move.topicPartition(), failed.getMessage());
+      log.warn(
+          "Move to another log directory is waiting for disk space or file descriptors partition={}"
+              + " reason={}",
+          move.topicPartition(),
+          failed.getMessage());
       move.hand(lane);
       lane.execute(() -> lane.schedule(RETRY_MS, () -> attempt(move, () -> retry(move))));
       return;
     }
     moves.remove(move.topicPartition(), move);
     letCompact(move);
-    log.error("log move ended partition={}", move.topicPartition(), failed);
+    log.error("Move to another log directory failed partition={}", move.topicPartition(), failed);
     PartitionLog future = move.future();
     if (future != null && !future.isClosed()) {
       move.hand(lane);
@@ -281,7 +298,10 @@ public final class LogMover implements AutoCloseable {
     }
   }
 
-  /** Stop moving; what has been copied stays for the next start. Before the logs are closed. */
+  /**
+   * Stops all moves and keeps their future logs for the next startup. Call before the logs are
+   * closed.
+   */
   @Override
   public void close() {
     CountDownLatch done = new CountDownLatch(1);
@@ -295,7 +315,9 @@ public final class LogMover implements AutoCloseable {
         });
     try {
       if (!done.await(30, TimeUnit.SECONDS)) {
-        log.warn("log moves not ended within 30 s: the next start recovers their copies");
+        log.warn(
+            "Log directory moves did not stop within 30 s; the next startup will recover their"
+                + " future logs");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -309,7 +331,7 @@ public final class LogMover implements AutoCloseable {
         future.close();
       }
     } catch (StorageException failed) {
-      log.warn("copy not closed partition={}", move.topicPartition(), failed);
+      log.warn("Failed to close the future log partition={}", move.topicPartition(), failed);
     }
   }
 }

@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code castellan.lost} in a partition's directory: the first offset that the replica has
- * lost and not yet fetched again. A repaired log looks intact, so without this file a restart would
- * leave a replica with a gap in the ISR.
+ * The {@code castellan.lost} file in a partition's directory, which holds the first offset that the
+ * replica has lost and not fetched again. A repaired log looks intact, so without this file a
+ * restart would leave a replica with a gap in the ISR.
  *
- * <p>A stale file costs only a needless fetch from the leader.
+ * <p>A stale file only causes an unnecessary fetch from the leader.
  */
 final class LossFile {
   private static final Logger log = LoggerFactory.getLogger(LossFile.class);
@@ -33,19 +33,24 @@ final class LossFile {
           : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
     } catch (StorageException | NumberFormatException unreadable) {
       log.warn(
-          "Cannot read which records this replica has lost; it fetches all of them again if another replica is in sync file={}",
+          "Cannot read which records this replica has lost; it fetches all of them again if another"
+              + " replica is in sync file={}",
           file);
       return OptionalLong.of(0);
     }
   }
 
-  /** A failure is only logged: on a full disk, the repair that follows may be what frees space. */
+  /**
+   * Writes the first lost offset. A failure is only logged, because on a full disk the repair that
+   * follows may be what frees space.
+   */
   static void write(Path directory, long fromOffset) {
     try {
       new Checkpoint(directory.resolve(NAME)).write(fromOffset + "\n");
     } catch (StorageException failed) {
       log.warn(
-          "Cannot record that this replica has lost records; do not restart the broker until the replica is in sync again fromOffset={} reason={}",
+          "Cannot record that this replica has lost records; do not restart the broker until the"
+              + " replica is in sync again fromOffset={} reason={}",
           fromOffset,
           failed.getMessage());
     }

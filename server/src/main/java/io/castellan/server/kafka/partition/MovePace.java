@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Holds the moves of logs, all together, to a rate that may change meanwhile ({@code
- * replica.alter.log.dirs.io.max.bytes.per.second}). Owned by the mover's lane.
+ * Limits the combined rate of all log directory moves to {@code
+ * replica.alter.log.dirs.io.max.bytes.per.second}, which can change at any time. Owned by the
+ * mover's lane.
  */
 final class MovePace {
   private final LongSupplier bytesPerSecond;
@@ -13,13 +14,15 @@ final class MovePace {
   private long bytes;
 
   /**
-   * @param bytesPerSecond {@link Long#MAX_VALUE} for any number; any thread
+   * Creates a throttler.
+   *
+   * @param bytesPerSecond a thread-safe supplier of the rate limit, {@link Long#MAX_VALUE} for none
    */
   MovePace(LongSupplier bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Bytes have been copied. */
+  /** Records bytes that were copied. */
   void onBytes(int count, long nowNanos) {
     if (waitMs(nowNanos) == 0) {
       sinceNanos = nowNanos;
@@ -28,7 +31,7 @@ final class MovePace {
     bytes += count;
   }
 
-  /** For how long nothing more is to be copied, as things are now; 0 if something may be. */
+  /** Returns how long to wait before copying more at the current rate limit, or 0. */
   long waitMs(long nowNanos) {
     long rate = bytesPerSecond.getAsLong();
     if (rate == Long.MAX_VALUE || bytes == 0) {

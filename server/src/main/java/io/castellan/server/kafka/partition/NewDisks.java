@@ -11,18 +11,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Logs that the cluster believes this broker to have, and that are not there: to lead with an empty
- * one would have the others delete theirs.
+ * Prevents the creation of an empty log in place of one that this broker should have. If an empty
+ * replica became leader, the followers would truncate their logs.
  *
- * <p>A log may lie in a directory whose disk had failed when the broker started. As in stock, none
- * is made in its place, not even to follow: there would be two once that disk works again.
+ * <p>If a log directory was offline at startup, the missing log may be there. As in Apache Kafka,
+ * no log is created then, not even for a follower, because the partition would have two once the
+ * disk is back.
  *
- * <p>Or it lay on a disk that was lost, in whose place there is a directory now that nobody had
- * used before. Stock leads with an empty log then. Here such a partition is refused until another
- * replica leads it: its log is made to follow that one. A log made any earlier would be taken for
- * the one that was lost, also one made while nobody leads. A mark in the directory remembers across
- * restarts which these are. No other is refused: whoever leads a topic first need not hear that it
- * is new, if the controller that made it has died.
+ * <p>If a disk was replaced, Apache Kafka would lead with an empty log. Castellan does not serve
+ * the partition until another replica leads it, and only then creates the log as a follower; a log
+ * created earlier would later be mistaken for the original. A marker file lists the affected
+ * partitions across restarts. Only those are blocked, because after a controller failover a new
+ * partition's first LeaderAndIsr request may lack the isNew flag.
  */
 final class NewDisks {
   private static final String MARK = ".castellan_new_disk";
@@ -38,9 +38,8 @@ final class NewDisks {
   }
 
   /**
-   * A directory is used for the first time, or partition directories have vanished from it.
-   *
-   * @param assigned the partitions that may have been lost with the one before it
+   * Records the partitions whose logs may be lost, because the directory is new or their
+   * directories are missing from it.
    */
   static void mark(LogDirectory directory, Collection<TopicPartition> assigned) {
     Checkpoint file = new Checkpoint(directory.path().resolve(MARK));
@@ -51,7 +50,10 @@ final class NewDisks {
     file.write(text.toString());
   }
 
-  /** A damaged mark may have named any partition. */
+  /**
+   * Returns true if the marker file lists the partition. A corrupt file counts as listing every
+   * partition.
+   */
   private boolean names(Path mark, TopicPartition partition) {
     if (!Files.exists(mark)) {
       return false;
@@ -61,15 +63,14 @@ final class NewDisks {
   }
 
   /**
-   * Why no log may be made for a partition that has none here; empty if one may.
+   * Returns the reason that a missing log must not be created, or an empty string if it may be.
    *
-   * @param decision that it is to be led, or followed, or to wait for a leader
-   * @param brokerId this broker
-   * @param counts told of a loss that stock would not have prevented
+   * @param brokerId this broker's id
+   * @param stats counts each data loss that this prevents
    */
   String objection(LeaderAndIsr decision, int brokerId, ReplicationCounts counts) {
     if (!decision.isNew() && !directories.unread().isEmpty()) {
-      return "its log may lie where this broker could not look when it started: "
+      return "its log may be in a log directory that was offline at startup: "
           + directories.unread();
     }
     boolean followsAnother = decision.leader() >= 0 && decision.leader() != brokerId;
@@ -83,12 +84,13 @@ final class NewDisks {
           counts.onLossPrevented();
         }
         if (decision.waitsForOtherThan(brokerId)) {
-          return "its log was lost with a disk, and is made when another replica leads";
+          return "its log was lost with a disk and will be recreated once another replica is the"
+                     + " leader";
         }
-        return "its log was lost with a disk, and the other replicas would delete theirs: elect"
-            + " another leader, or delete "
+        return "its log was lost with a disk, and leading with an empty log would truncate the"
+                   + " other replicas. Elect another leader, or delete "
             + mark
-            + " and restart this broker to begin anew without the records";
+            + " and restart this broker to continue without the records";
       }
     }
     return "";

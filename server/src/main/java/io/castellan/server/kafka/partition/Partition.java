@@ -21,16 +21,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * One hosted partition: its log, its role, and who waits for it. Owned by its storage lane; every
- * {@code on…} method runs there. What other threads may read is volatile and immutable: the role,
- * the log's view, and how many bytes became readable.
+ * A partition hosted on this broker: its log, its role and its delayed operations. Owned by its
+ * storage lane. Other threads may read only the published state: the role, the log view and the
+ * byte counters.
  *
- * <p>Appends that wait in the lane's queue together are written together and answered together once
- * they are written: one system call for all of them, and one wake-up of those who wait.
+ * <p>Appends that are queued on the lane together are written with one system call, then
+ * acknowledged together, with one wake-up of delayed fetches.
  *
- * <p>The high watermark follows from the replicas in sync. Where there is no other replica it is
- * the log's end, so an append with acks=all is answered as soon as it is in the log; otherwise it
- * waits for the fetches of the others.
+ * <p>The high watermark is derived from the ISR. With a single replica it equals the log end
+ * offset, so an acks=all append completes as soon as it is written. Otherwise the append waits for
+ * the followers to fetch it.
  */
 final class Partition {
   private static final String NO_ROOM = "no space left in the log directory";
@@ -62,35 +62,37 @@ final class Partition {
   private volatile long readableBytes;
   private volatile long appendedBytes;
 
-  /** From where on every replica in sync has the log; known to a leader with followers. */
+  /** The highest log start offset in the ISR. Known only to a leader with followers. */
   private volatile long commonStart = Long.MAX_VALUE;
 
-  /** Null unless this broker leads and there are other replicas. */
+  /** Null unless this broker is the leader and there are other replicas. */
   private @Nullable InSyncReplicas others;
 
-  /** Null unless another broker leads. */
+  /** Null unless another broker is the leader. */
   private volatile @Nullable Following following;
 
-  /** Whether followers have reported since the high watermark was worked out. */
+  /** Whether the high watermark must be recomputed at the end of the lane's current drain. */
   private boolean reported;
 
   private volatile @Nullable LogMove move;
 
-  /** Whether {@link #config} is the topic's, and no longer the broker's defaults. */
+  /** Whether {@link #config} is the topic's config rather than the broker defaults. */
   private boolean configured;
 
   private boolean markedUnassigned;
   private boolean repairQueued;
 
   /**
-   * @param brokerId this broker
-   * @param storage the owner, told when {@link #commitAppends} must be called soon
+   * Creates a partition with no role.
+   *
+   * @param brokerId this broker's id
+   * @param storage the owning lane, which is notified when {@link #commitAppends} is due
    * @param partitionLog the log, opened on this lane or handed over to it
-   * @param logDirectory the one of {@code log.dirs} that it lies in
-   * @param room whether that has any
-   * @param terms towards other replicas
-   * @param onDiskFailure told, on the lane, that the log's directory can no longer be trusted
-   * @param reportToController has the controller send this broker's roles again
+   * @param logDirectory the entry of {@code log.dirs} that holds the log
+   * @param diskSpace the disk-full state of that directory
+   * @param context the broker's replication services
+   * @param onDiskFailure called on the lane when the log directory has failed
+   * @param reportToController asks the controller to resend this broker's partition states
    */
   Partition(
       int brokerId,
@@ -128,7 +130,7 @@ final class Partition {
     return proxy;
   }
 
-  /** The log; to be used on the lane, but for what its Javadoc gives to any thread. */
+  /** Returns the log. Except for its thread-safe methods, it may be used only on the lane. */
   PartitionLog log() {
     return partitionLog;
   }
@@ -146,11 +148,11 @@ final class Partition {
   }
 
   /**
-   * Another log, which has all that the present one has, takes its place.
+   * Replaces the log with a caught-up copy in another log directory.
    *
-   * @param directory the one of {@code log.dirs} that it lies in
-   * @param directoryRoom whether that has any
-   * @return the log that was there before
+   * @param directory the entry of {@code log.dirs} that holds the new log
+   * @param targetDiskSpace the disk-full state of that directory
+   * @return the previous log
    */
   PartitionLog replaceLog(PartitionLog next, Path directory, DiskRoom directoryRoom) {
     lane.assertOwner();
@@ -166,21 +168,20 @@ final class Partition {
     partitionLog = next;
     before.replacedBy(next);
     waiters.resting().onIsr(others);
-    waiters.wakeAll(); // they read from the new one
+    waiters.wakeAll(); // so that delayed fetches read from the new log
     return before;
   }
 
   /**
-   * The log is being copied to another directory. Until that ends, nothing is compacted: a copy
-   * that has a record from before a compaction, and lacks the tombstone that went with it, would
-   * bring a deleted key back.
+   * Records that a move to another log directory has started, which suspends compaction. Otherwise
+   * the future log could get a record but miss its tombstone, and a deleted key would reappear.
    */
   void onMove(LogMove begun) {
     lane.assertOwner();
     move = begun;
   }
 
-  /** That copy has taken the log's place, or never will. */
+  /** Records that a move has completed or been abandoned. */
   void onMoveEnded(LogMove ended) {
     lane.assertOwner();
     if (move == ended) {
@@ -188,12 +189,12 @@ final class Partition {
     }
   }
 
-  /** Whether the log is being copied to another directory. Any thread. */
+  /** Returns true if the log is being moved to another log directory. Thread-safe. */
   boolean isMoving() {
     return move != null;
   }
 
-  /** The topic's id as far as it is known. */
+  /** Returns the topic id, or null if it is unknown. */
   @Nullable Uuid topicId() {
     return identity.id();
   }
@@ -207,13 +208,13 @@ final class Partition {
   }
 
   /**
-   * Returns whether the topic's configuration is known. Until then retention must delete nothing.
+   * Returns true once the topic config is known. Until then, retention must not delete anything.
    */
   boolean isConfigured() {
     return configured;
   }
 
-  /** Notes that no controller has assigned the log; returns false if that was noted before. */
+  /** Records that no controller has assigned this log. Returns true only the first time. */
   boolean markUnassigned() {
     boolean first = !markedUnassigned;
     markedUnassigned = true;
@@ -236,15 +237,21 @@ final class Partition {
     return appendedBytes;
   }
 
-  /** How many committed records the leader has that are not here; 0 for a leader. Any thread. */
+  /**
+   * Returns how far this follower's log end offset is behind the leader's high watermark, or 0 on a
+   * leader. Thread-safe.
+   */
   long lag() {
     Following follower = following;
     return follower == null ? 0 : Math.max(0, follower.leaderCommitted() - view().logEndOffset());
   }
 
-  /** Take the role that a decision gives. Its epoch is newer than the one known. */
+  /**
+   * Becomes leader or follower as a LeaderAndIsr request says. Its leader epoch must be newer than
+   * the current one.
+   */
   void onDecision(LeaderAndIsr decision, LogConfig config) {
-    commitAppends(); // under the role in which they were taken
+    commitAppends(); // staged appends complete under the role that accepted them
     onConfig(config);
     PartitionRole next = PartitionRole.of(decision, brokerId);
     if (next.leads()) {
@@ -256,7 +263,7 @@ final class Partition {
       failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       follow(decision);
     }
-    // Who waits at an older epoch must hear of the new one.
+    // Delayed fetches from the old leader epoch must see the new one.
     waiters.wakeAll();
   }
 
@@ -309,7 +316,7 @@ final class Partition {
     }
   }
 
-  /** A follower has fetched. */
+  /** Records a follower's fetch offset, unless the leader epoch has changed since the fetch. */
   void onFollowerFetch(FollowerFetch fetch) {
     lane.assertOwner();
     InSyncReplicas known = others;
@@ -320,12 +327,14 @@ final class Partition {
     }
   }
 
-  /** Whether a consumer finds this offset at every replica in sync. Any thread. */
+  /**
+   * Returns true if a consumer can fetch this offset from every replica in the ISR. Thread-safe.
+   */
   boolean isEverywhere(long offset) {
     return offset >= commonStart && offset <= view().highWatermark();
   }
 
-  /** The high watermark is worked out once for all that this drain of the lane brings. */
+  /** Schedules one high watermark update for the end of the lane's current drain. */
   void onReport() {
     if (!reported && staged.isEmpty()) {
       storage.onStaged(this);
@@ -333,7 +342,7 @@ final class Partition {
     reported = true;
   }
 
-  /** Let those leave the ISR that do not keep up. */
+  /** Removes lagging followers from the ISR. */
   void expireReplicas() {
     lane.assertOwner();
     if (others != null && role.leads()) {
@@ -342,9 +351,10 @@ final class Partition {
   }
 
   /**
-   * Go a step along the leader's log.
+   * Runs one replication step and returns the fetcher's next action.
    *
-   * @param follower whose step it is: one of an earlier role has none left
+   * @param follower the replicator that the step belongs to; one from an earlier leader epoch is
+   *     told to stop
    */
   FollowerTurn onFollowing(Following follower, Function<Following, FollowerTurn> step) {
     lane.assertOwner();
@@ -369,14 +379,17 @@ final class Partition {
     return next;
   }
 
-  /** Replicated bytes have been written. */
+  /** Records that bytes fetched from the leader were written. */
   void onReplicated(int bytes) {
     room.onWritten();
     long before = appendedBytes;
     appendedBytes = before + bytes;
   }
 
-  /** Keep the topic's changed settings; fewer replicas may have to be in sync from now on. */
+  /**
+   * Applies a new topic config. A lower {@code min.insync.replicas} may let the high watermark
+   * advance.
+   */
   void onConfig(LogConfig newConfig) {
     lane.assertOwner();
     partitionLog.updateConfig(newConfig);
@@ -385,7 +398,10 @@ final class Partition {
     onReport();
   }
 
-  /** Take an append, which {@link #commitAppends} writes and answers with all others. */
+  /**
+   * Validates and stages an append. {@link #commitAppends} writes and acknowledges it with the
+   * others.
+   */
   void onAppend(Append append) {
     lane.assertOwner();
     PartitionRole now = role;
@@ -430,8 +446,9 @@ final class Partition {
   }
 
   /**
-   * A roll writes what is staged before it may find no room for the next segment. All that is in
-   * the log by now is answered as written: refused, it would be sent again, and be there twice.
+   * Returns the staged appends that a retriable failure rolled back, and acknowledges the rest. A
+   * roll writes the staged appends before it can fail to create the next segment, and rejecting
+   * those would cause duplicates on retry.
    */
   private List<StagedAppends.Staged> lostForWantOfRoom() {
     List<StagedAppends.Staged> lost = staged.takeFrom(partitionLog.logEndOffset());
@@ -440,8 +457,8 @@ final class Partition {
   }
 
   /**
-   * Whether an append waits for nothing: no forcing, no slow disk. Then whoever brings one may hold
-   * the lane for it. Any thread.
+   * Returns true if an append will not block on an fsync or a slow disk, so the calling thread may
+   * run the lane itself. Thread-safe.
    */
   boolean appendsWithoutWaiting() {
     LogConfig now = config;
@@ -451,7 +468,9 @@ final class Partition {
         && storage.writesAtOnce();
   }
 
-  /** Write what has been appended, all at once, and answer it. */
+  /**
+   * Writes all staged appends with one system call, advances the high watermark and completes them.
+   */
   void commitAppends() {
     lane.assertOwner();
     if (staged.isEmpty()) {
@@ -463,7 +482,7 @@ final class Partition {
     try {
       partitionLog.commit(lane.clock().wallClockMs());
     } catch (StorageException diskFailed) {
-      reported = false; // followers report again soon
+      reported = false; // the next follower fetch schedules the update again
       fail(staged.take(), onFailure(diskFailed));
       return;
     }
@@ -482,7 +501,7 @@ final class Partition {
     }
   }
 
-  /** Something could not be written; returns what is said of it to clients. */
+  /** Handles a storage failure and returns the error message for clients. */
   String onFailure(StorageException failed) {
     if (failed.isFull()) {
       room.onFull(failed, lane.clock().monotonicMs());
@@ -493,12 +512,13 @@ final class Partition {
       return MISSING;
     }
     if (failed.getCause() == null) {
-      // One log's content is wrong, which says nothing about the disk.
+      // Only this log is corrupt, so the rest of the directory stays online.
       logger()
           .log(
               log,
               Level.ERROR,
-              "Partition is offline because its log is damaged. Restart the broker to recover it; if another replica is in sync, move the partition's directory away first",
+              "Partition is offline because its log is damaged. Restart the broker to recover it;"
+                  + " if another replica is in sync, move the partition's directory away first",
               topicPartition,
               "reason={}",
               failed.getMessage());
@@ -510,21 +530,22 @@ final class Partition {
     return FAILED;
   }
 
-  /** Has the log look for missing and damaged files, once for all who ask meanwhile. */
+  /** Schedules one check for missing and corrupt files, coalescing repeated requests. */
   void repairSoon() {
     lane.assertOwner();
     if (!repairQueued) {
       repairQueued = true;
       lane.executeUnlent(
           () -> {
-            // A failure here queues no other repair; the next reader or check does.
+            // A failure here does not schedule another repair; the next read or periodic check
+            // does.
             onUpkeep(PartitionLog::repair);
             repairQueued = false;
           });
     }
   }
 
-  /** A file could not be read. Any thread. */
+  /** Handles a failed read by probing the disk and scheduling a repair. Thread-safe. */
   void onUnreadable() {
     lane.execute(
         () -> {
@@ -553,7 +574,11 @@ final class Partition {
                 .accept(
                     error == ErrorCode.NONE
                         ? result
-                        : result.unconfirmed(error, topicPartition + ": acks=-1: " + error)));
+                        : result.unconfirmed(
+                            error,
+                            topicPartition
+                                + ": the acks=-1 append was not confirmed by the ISR: "
+                                + error)));
   }
 
   private AppendResult refused(ErrorCode error, String message) {
@@ -572,8 +597,8 @@ final class Partition {
         known == null ? end : known.highWatermark(partitionLog.highWatermark(), end, leastInSync);
     if (next > partitionLog.highWatermark()) {
       partitionLog.updateHighWatermark(next);
-      // All that is pending counts, though only a part may have become readable: who is woken too
-      // early reads again and waits on.
+      // Count all appended bytes, although only some may be readable. A fetch that is woken too
+      // early reads again and keeps waiting.
       readableBytes = appendedBytes;
     }
     ErrorCode outcome =
@@ -594,13 +619,13 @@ final class Partition {
     return deletion;
   }
 
-  /** The offset below which no live replica has records. */
+  /** Returns the lowest log start offset among the live replicas. */
   long lowWatermark() {
     long start = partitionLog.logStartOffset();
     return others == null ? start : others.lowWatermark(start);
   }
 
-  /** Tell somebody when all that is in the log now is on every replica in sync. */
+  /** Calls back once the high watermark reaches the current log end offset. */
   void onAwaitReplicas(int timeoutMs, Consumer<ErrorCode> whenDone) {
     commitAppends();
     long end = partitionLog.logEndOffset();
@@ -611,54 +636,62 @@ final class Partition {
     }
   }
 
-  /** Take a fetch that waits. */
+  /** Registers a delayed fetch. */
   void onWait(FetchWait wait, FetchWait.Watch watch) {
     lane.assertOwner();
     if (role.leads() || role.follows()) {
       waiters.add(wait, watch);
     } else {
-      wait.wake(); // the role went between the read and this, and with it whoever would wake it
+      wait.wake(); // the role was lost after the read, so nothing else would wake the fetch
     }
   }
 
-  /** Whoever waits for the other replicas waits in vain. */
+  /** Fails the delayed produce and DeleteRecords requests. */
   private void failWaiting(ErrorCode why) {
     acks.failAll(why);
     deletion.failAll(why);
   }
 
-  /** Run a piece of upkeep on the log; a failing disk takes the directory offline. */
+  /** Runs a maintenance task on the log and handles any storage failure. */
   void onUpkeep(Consumer<PartitionLog> work) {
     lane.assertOwner();
     if (isOffline() || partitionLog.isClosed()) {
       return;
     }
-    commitAppends(); // or the log would, and a failure of that would not reach who waits for them
+    // commit here, or a write failure inside the task would not reach the waiting producers
+    commitAppends();
     try {
       work.accept(partitionLog);
-      waiters.resting().onView(view(), others); // it may begin elsewhere
+      waiters.resting().onView(view(), others); // the log start offset may have changed
     } catch (StorageException diskFailed) {
       onFailure(diskFailed);
     }
   }
 
-  /** Whether the log or its directory has failed. Any thread. */
+  /** Returns true if the log or its directory has failed. Thread-safe. */
   boolean isOffline() {
     return role.error() == ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  /** The log's directory has failed: nothing more is read from or written to it. */
+  /** Takes the partition offline because its log directory has failed. */
   void onOffline() {
     lane.assertOwner();
     if (!isOffline()) {
       role = role.offline();
       endOfflineRole();
-      logger().log(log, Level.ERROR, "partition offline", topicPartition, "");
+      logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Partition is offline because its log directory failed",
+              topicPartition,
+              "");
     }
   }
 
   /**
-   * Stops serving at once. May be called in the middle of an append, so the rest is done after it.
+   * Marks the partition offline at once. The cleanup is deferred, because this may be called in the
+   * middle of an append.
    */
   void withdraw() {
     role = role.offline();
@@ -679,7 +712,7 @@ final class Partition {
     waiters.wakeAll();
   }
 
-  /** This broker stops serving the partition; the log stays open for its next user. */
+  /** Stops serving the partition. The log stays open. */
   void onStop(int leaderEpoch) {
     lane.assertOwner();
     commitAppends();

@@ -6,40 +6,39 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the controller's decisions do to this broker's partitions. Any thread may call; calls for
- * one partition take effect in the order in which they were made. A stage completes on one of the
- * broker's lanes or on the caller's thread and never exceptionally: what went wrong is its error
- * code.
+ * Applies the controller's LeaderAndIsr and StopReplica requests and topic config changes to this
+ * broker's partitions. Thread-safe; calls for one partition take effect in call order. A returned
+ * stage completes on a broker lane or the caller's thread, with an error code and never
+ * exceptionally.
  */
 public interface PartitionHost {
 
   /**
-   * Lead a partition, or follow it, as a decision says. Creates the log when there is none.
+   * Makes this broker the leader or a follower of a partition, creating the log if necessary.
    *
-   * @return {@code NONE} once the role is taken; {@code STALE_CONTROLLER_EPOCH} when the epoch is
-   *     not newer than the one known; {@code INCONSISTENT_TOPIC_ID} when the log on disk has
-   *     another topic id; {@code UNKNOWN_TOPIC_OR_PARTITION} when this broker is no replica; {@code
-   *     KAFKA_STORAGE_ERROR} when the log cannot be opened or made
+   * @return {@code NONE} once the role is applied; {@code STALE_CONTROLLER_EPOCH} if the leader
+   *     epoch is not newer than the current one; {@code INCONSISTENT_TOPIC_ID} if the log on disk
+   *     has another topic id; {@code UNKNOWN_TOPIC_OR_PARTITION} if this broker is not a replica;
+   *     {@code KAFKA_STORAGE_ERROR} if the log cannot be opened or created
    */
   CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsr decision);
 
   /**
-   * Stop serving a partition. Where its log is deleted, the stage completes once no checkpoint
-   * names it any more: then the topic may be made again.
+   * Stops serving a partition. If the log is deleted, the stage completes once no checkpoint lists
+   * it, so that the topic can be recreated safely.
    *
-   * @param leaderEpoch the decision's epoch; -1 unknown, -2 the topic is being deleted
-   * @param delete whether to delete the log as well, even when the partition is not served (any
-   *     more)
-   * @return {@code NONE}; {@code FENCED_LEADER_EPOCH} when the epoch is older than the one known;
-   *     {@code KAFKA_STORAGE_ERROR}
+   * @param leaderEpoch the request's leader epoch; -1 if unknown, -2 if the topic is being deleted
+   * @param delete whether to delete the log, even if the partition is not being served
+   * @return {@code NONE}; {@code FENCED_LEADER_EPOCH} if the leader epoch is older than the current
+   *     one; or {@code KAFKA_STORAGE_ERROR}
    */
   CompletionStage<ErrorCode> stopReplica(
       TopicPartition topicPartition, int leaderEpoch, boolean delete);
 
   /**
-   * A topic's own settings changed.
+   * Applies a topic config change.
    *
-   * @param topicConfig all of them, as they stand in its config znode
+   * @param topicConfig all overrides in the topic's config znode
    */
   void updateTopicConfig(String topic, Map<String, String> topicConfig);
 }

@@ -17,10 +17,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition as everybody but its lane sees it: what is published, and ways to put work into the
- * lane's queue. Any thread.
+ * The thread-safe interface to a partition: its published state, and methods that queue work on its
+ * lane.
  *
- * <p>Work for one partition is done in the order in which one thread gave it.
+ * <p>Work that one thread submits for a partition runs in order.
  */
 public final class PartitionProxy implements FetchSource {
   private final Partition partition;
@@ -33,45 +33,50 @@ public final class PartitionProxy implements FetchSource {
     return partition;
   }
 
-  /** Which partition. */
   public TopicPartition topicPartition() {
     return partition.topicPartition();
   }
 
   /**
-   * What this broker is for it now. Sampled before the view: a view is always at least as new as
-   * the role before it.
+   * Returns the partition's current role. Read it before the view, which is then at least as new as
+   * the role.
    */
   public PartitionRole role() {
     return partition.role();
   }
 
-  /** The log as it is now. */
+  /** Returns the latest snapshot of the log. */
   public LogView view() {
     return partition.view();
   }
 
-  /** Whether a consumer finds this offset at every replica in sync; only a leader can tell. */
+  /**
+   * Returns true if a consumer can fetch this offset from every replica in the ISR. Only a leader
+   * knows this.
+   */
   public boolean isEverywhere(long offset) {
     return partition.isEverywhere(offset);
   }
 
-  /** The topic's id; null when the topic has none. */
+  /** Returns the topic id, or null if the topic has none. */
   public @Nullable Uuid topicId() {
     return partition.topicId();
   }
 
-  /** The one of {@code log.dirs} that the log lies in. */
+  /** Returns the entry of {@code log.dirs} that holds the log. */
   public Path logDirectory() {
     return partition.logDirectory();
   }
 
-  /** The topic's settings. */
+  /** Returns the topic config. */
   public LogConfig config() {
     return partition.config();
   }
 
-  /** How many committed records the leader has that are not here; 0 while this broker leads. */
+  /**
+   * Returns how far this follower's log end offset is behind the leader's high watermark, or 0 on a
+   * leader.
+   */
   public long lag() {
     return partition.lag();
   }
@@ -107,15 +112,14 @@ public final class PartitionProxy implements FetchSource {
   }
 
   /**
-   * A reader could not read a file of the log. As in stock, that alone costs no more than the
-   * answer, for one bad block is no reason to stop serving all that lies on a disk; but if it takes
-   * nothing either, the log directory goes offline soon.
+   * Reports that a log file could not be read. As in Apache Kafka, one bad block fails only that
+   * request. The log directory goes offline only if a test write to it fails too.
    */
   public void onUnreadable() {
     partition.onUnreadable();
   }
 
-  /** Append records. */
+  /** Queues an append on the partition's lane. */
   public void append(Append append) {
     if (mayBeLent(append)) {
       partition.lane().execute(() -> partition.onAppend(append));
@@ -124,7 +128,7 @@ public final class PartitionProxy implements FetchSource {
     }
   }
 
-  /** The same, by a thread that may hold the lane for it if that waits for nothing. */
+  /** Queues an append, and runs the lane on the calling thread if the append cannot block. */
   public void appendHere(Append append) {
     if (mayBeLent(append)) {
       partition.lane().executeHere(() -> partition.onAppend(append));
@@ -134,17 +138,18 @@ public final class PartitionProxy implements FetchSource {
   }
 
   /**
-   * Append records of a client. On the event loop of its connection.
+   * Queues a client's append. Runs on the connection's event loop.
    *
-   * @param burst what the request came with, and the lane gets together with it
+   * @param burst the requests from the same socket read, which are passed to the lane together
    */
   public void append(Append append, ReadBurst burst) {
     burst.execute(partition.lane(), () -> partition.onAppend(append), mayBeLent(append));
   }
 
   /**
-   * Whether it needs neither disk nor codec: some kilobytes may expand to gigabytes. Of a client's
-   * entries only the first is ever expanded.
+   * Returns true if the append needs no blocking I/O and no compression codec, since a small
+   * compressed batch can expand to gigabytes. Only the first entry of a client's append is ever
+   * decompressed.
    */
   private boolean mayBeLent(Append append) {
     return partition.appendsWithoutWaiting()
@@ -153,21 +158,21 @@ public final class PartitionProxy implements FetchSource {
   }
 
   /**
-   * Wait until all that is in the log now is on every replica in sync.
+   * Waits until the whole ISR has everything that is now in the log.
    *
-   * @param whenDone told, on the lane, {@code NONE}, {@code REQUEST_TIMED_OUT}, or what the role
-   *     says
+   * @param callback called on the lane with {@code NONE}, {@code REQUEST_TIMED_OUT} or the role's
+   *     error
    */
   public void awaitReplicas(int timeoutMs, Consumer<ErrorCode> whenDone) {
     partition.lane().execute(() -> partition.onAwaitReplicas(timeoutMs, whenDone));
   }
 
-  /** A follower has fetched what this partition had. On the lane. */
+  /** Records a follower's fetch offset. Runs on the partition's lane. */
   public void onFollowerFetch(FollowerFetch fetch) {
     partition.onFollowerFetch(fetch);
   }
 
-  /** A follower has all there is, and asks again when it is woken. On the lane. */
+  /** Parks a caught-up follower until the partition changes. Runs on the partition's lane. */
   public void onRest(RestingFollower follower, int leaderEpoch, LogView known) {
     PartitionRole role = partition.role();
     if (role.leads()
@@ -176,16 +181,17 @@ public final class PartitionProxy implements FetchSource {
         && partition.view() == known) {
       partition.waiters().resting().add(follower, known);
     } else {
-      follower.wake(true); // it has changed between the read and this
+      follower.wake(true); // the partition changed after the follower's read
     }
   }
 
   /**
-   * Delete the records before an offset (KIP-107).
+   * Deletes the records before an offset (KIP-107).
    *
-   * @param beforeOffset the first to keep; -1 for the high watermark
-   * @param timeoutMs how long the other replicas may take to do the same
-   * @param whenDone told, on the lane, the outcome and where all logs begin now, -1 on an error
+   * @param beforeOffset the new log start offset, or -1 for the high watermark
+   * @param timeoutMs how long to wait for the other replicas
+   * @param callback called on the lane with the error code and the low watermark, which is -1 on an
+   *     error
    */
   public void deleteRecords(
       long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> whenDone) {
@@ -195,9 +201,10 @@ public final class PartitionProxy implements FetchSource {
   }
 
   /**
-   * List the producers that the log remembers.
+   * Lists the partition's active producers.
    *
-   * @param whenDone told, on the lane, the outcome and the producers, none on an error
+   * @param callback called on the lane with the error code and the producers, which are empty on an
+   *     error
    */
   public void describeProducers(BiConsumer<ErrorCode, List<ActiveProducer>> whenDone) {
     partition.lane().execute(() -> describeProducersNow(whenDone));
@@ -208,7 +215,7 @@ public final class PartitionProxy implements FetchSource {
     whenDone.accept(error, error == ErrorCode.NONE ? partition.log().activeProducers() : List.of());
   }
 
-  /** Go by changed settings of the topic. */
+  /** Applies a new topic config. */
   void updateConfig(LogConfig config) {
     partition.lane().execute(() -> partition.onConfig(config));
   }

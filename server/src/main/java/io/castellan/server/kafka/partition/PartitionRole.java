@@ -5,18 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this broker is for a partition at the moment. Immutable; the partition's lane publishes a
- * new one with every decision.
+ * This broker's current role for a partition. Immutable; the partition's lane publishes a new
+ * instance on every change.
  *
- * @param error {@code NONE} while this broker leads; else what a client is told: {@code
- *     NOT_LEADER_OR_FOLLOWER}, or {@code KAFKA_STORAGE_ERROR} when the log directory has failed
- * @param leader the leading broker's id, -1 if there is none
- * @param leaderEpoch the epoch of the last decision
- * @param partitionEpoch version of the state znode that the decision stood in
- * @param isr the replicas in sync
- * @param replicas all replicas
- * @param adding those of them that a reassignment adds
- * @param removing those of them that it takes away
+ * @param error {@code NONE} on the leader; otherwise the error for clients: {@code
+ *     NOT_LEADER_OR_FOLLOWER}, or {@code KAFKA_STORAGE_ERROR} if the partition is offline
+ * @param leader the leader's broker id, or -1 if there is none
+ * @param leaderEpoch the leader epoch of the latest LeaderAndIsr request
+ * @param partitionEpoch the version of the partition state znode
+ * @param isr the broker ids of the ISR
+ * @param replicas the broker ids of all replicas
+ * @param addingReplicas the replicas that a reassignment is adding
+ * @param removingReplicas the replicas that a reassignment is removing
  */
 public record PartitionRole(
     ErrorCode error,
@@ -28,7 +28,7 @@ public record PartitionRole(
     List<Integer> adding,
     List<Integer> removing) {
 
-  /** Before the first decision. */
+  /** The role before the first LeaderAndIsr request. */
   static final PartitionRole NONE_YET =
       new PartitionRole(
           ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, List.of(), List.of(), List.of(), List.of());
@@ -45,23 +45,23 @@ public record PartitionRole(
         decision.removing());
   }
 
-  /** Whether this broker leads and can reach the log. */
+  /** Returns true if this broker is the leader and the log is online. */
   public boolean leads() {
     return error == ErrorCode.NONE;
   }
 
-  /** Whether this broker follows another and can reach the log. */
+  /** Returns true if this broker follows a leader and the log is online. */
   public boolean follows() {
     return error == ErrorCode.NOT_LEADER_OR_FOLLOWER && leader >= 0;
   }
 
-  /** The same with another ISR. */
+  /** Returns a copy with a new ISR and partition epoch. */
   PartitionRole withIsr(List<Integer> changed, int changedEpoch) {
     return new PartitionRole(
         error, leader, leaderEpoch, changedEpoch, changed, replicas, adding, removing);
   }
 
-  /** The same, but the log directory has failed. */
+  /** Returns a copy that is offline with {@code KAFKA_STORAGE_ERROR}. */
   PartitionRole offline() {
     return new PartitionRole(
         ErrorCode.KAFKA_STORAGE_ERROR,
@@ -74,7 +74,10 @@ public record PartitionRole(
         removing);
   }
 
-  /** The same without any leader: a stopped partition may be led under the same epoch again. */
+  /**
+   * Returns a copy with no leader or leader epoch, so that a stopped partition can be started again
+   * in the same epoch.
+   */
   PartitionRole stopped() {
     return new PartitionRole(
         ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -87,23 +90,23 @@ public record PartitionRole(
         List.of());
   }
 
-  /** Whether the partition moves to other replicas. */
+  /** Returns true if a reassignment is in progress. */
   public boolean isReassigned() {
     return !adding.isEmpty() || !removing.isEmpty();
   }
 
   /**
-   * Whether fewer replicas are in sync than there should be; those that a reassignment adds do not
-   * count until it ends, as in stock.
+   * Returns true if the ISR is smaller than the replica set. As in Apache Kafka, replicas that a
+   * reassignment is adding do not count.
    */
   public boolean isUnderReplicated() {
     return isr.size() < replicas.size() - adding.size();
   }
 
   /**
-   * Compares the epoch that a client believes in (KIP-320).
+   * Validates a client's current leader epoch (KIP-320).
    *
-   * @param clientEpoch -1 when the client does not say
+   * @param clientEpoch the epoch from the request, or -1 if it has none
    * @return {@code NONE}, {@code FENCED_LEADER_EPOCH} or {@code UNKNOWN_LEADER_EPOCH}
    */
   public ErrorCode compareEpoch(int clientEpoch) {
@@ -116,28 +119,30 @@ public record PartitionRole(
   }
 
   /**
-   * How many must be in sync: as many as the topic asks for, or all where it has fewer replicas, as
-   * in Kafka since 3.7.
+   * Returns {@code min.insync.replicas} capped at the number of replicas, as in Apache Kafka since
+   * 3.7.
    */
   public int leastInSync(int minInsyncReplicas) {
     return Math.min(minInsyncReplicas, replicas.size());
   }
 
-  /** Why an append is refused. */
+  /** The error with which an append is rejected. */
   record Objection(ErrorCode error, String message) {}
 
   /**
-   * Whether an append may be taken in this role.
+   * Checks leadership, the leader epoch and the minimum ISR for an append.
    *
-   * @param brokerId this broker
-   * @return null if it may
+   * @param brokerId this broker's id
+   * @return the rejection, or null if the append is allowed
    */
   @Nullable Objection objection(Append append, int brokerId, int minInsyncReplicas) {
     if (!leads()) {
-      return new Objection(error, "broker " + brokerId + " does not lead it");
+      return new Objection(error, "broker " + brokerId + " is not the leader of this partition");
     }
     if (append.leaderEpoch() >= 0 && append.leaderEpoch() != leaderEpoch) {
-      return new Objection(ErrorCode.NOT_LEADER_OR_FOLLOWER, "its leader has changed meanwhile");
+      return new Objection(
+          ErrorCode.NOT_LEADER_OR_FOLLOWER,
+          "the leader epoch changed before the records could be appended");
     }
     return append.acks() == Append.ACKS_ALL && isr.size() < leastInSync(minInsyncReplicas)
         ? new Objection(

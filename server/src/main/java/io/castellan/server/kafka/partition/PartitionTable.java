@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that this broker serves, by topic name and by topic id. Any thread reads and
- * changes it; {@link Partitions} alone does the latter.
+ * The partitions that this broker serves, by topic name and topic id. Thread-safe; only {@link
+ * Partitions} modifies it.
  */
 public final class PartitionTable {
   private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, PartitionProxy>> topics =
@@ -19,37 +19,37 @@ public final class PartitionTable {
   private volatile Runnable onChange = () -> {};
 
   /**
-   * Tell somebody whenever a partition has come or gone.
+   * Sets the listener for added and removed partitions.
    *
-   * @param told by the thread that has changed the table; not to keep it
+   * @param listener runs on the modifying thread and must not block
    */
   public void whenChanged(Runnable told) {
     onChange = told;
   }
 
-  /** A hosted partition; null when this broker does not host it. */
+  /** Returns a hosted partition, or null if this broker does not host it. */
   public @Nullable PartitionProxy find(String topic, int partition) {
     ConcurrentHashMap<Integer, PartitionProxy> partitions = topics.get(topic);
     return partitions == null ? null : partitions.get(partition);
   }
 
-  /** A hosted partition; null when this broker does not host it. */
+  /** Returns a hosted partition, or null if this broker does not host it. */
   public @Nullable PartitionProxy find(TopicPartition topicPartition) {
     return find(topicPartition.topic(), topicPartition.partition());
   }
 
-  /** The name of a topic that this broker hosts partitions of; null when it hosts none. */
+  /** Returns the name of a topic id, or null if this broker hosts none of its partitions. */
   public @Nullable String topicName(Uuid topicId) {
     return topicNames.get(topicId);
   }
 
-  /** The hosted partitions of a topic, in no order; empty when there are none. */
+  /** Returns the hosted partitions of a topic in no particular order. */
   public Collection<PartitionProxy> ofTopic(String topic) {
     ConcurrentHashMap<Integer, PartitionProxy> partitions = topics.get(topic);
     return partitions == null ? List.of() : partitions.values();
   }
 
-  /** All hosted partitions, in no order. */
+  /** Returns all hosted partitions in no particular order. */
   public Stream<PartitionProxy> all() {
     return topics.values().stream().flatMap(partitions -> partitions.values().stream());
   }

@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * All partitions of this broker: opens their logs at the start, gives them the roles that the
- * controller decides, closes them at the end.
+ * Manages all partitions on this broker: loads their logs at startup, applies the controller's
+ * requests, and closes the logs at shutdown.
  *
- * <p>Everything about one partition happens on its storage lane, which its name decides, so this
- * class has no state of its own but tables that any thread may read. {@link #start} comes first, on
- * one thread; {@link #close} last.
+ * <p>All work for a partition runs on its storage lane, chosen by the hash of the topic partition,
+ * so this class holds only thread-safe tables. {@link #start} must be called first, on one thread,
+ * and {@link #close} last.
  */
 public final class Partitions implements PartitionHost, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Partitions.class);
@@ -53,12 +53,12 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   private static final long DELETION_RETRY_MS = 5_000;
 
   /**
-   * What the partitions need to know.
+   * The replica manager config.
    *
-   * @param brokerId this broker
-   * @param recoveryThreadsPerDirectory how many logs of a directory are opened side by side
-   * @param defaults what a log goes by until its topic's settings are known
-   * @param topicConfig makes a log's settings of a topic's name and its own ones; never fails
+   * @param brokerId this broker's id
+   * @param recoveryThreadsPerDirectory {@code num.recovery.threads.per.data.dir}
+   * @param defaults the log config to use until a topic's config is known
+   * @param topicConfig builds a log config from a topic's name and overrides; must not throw
    */
   public record Settings(
       int brokerId,
@@ -87,8 +87,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   private CheckpointRenewal checkpoints = (directory, done, noRoom) -> done.run();
 
   /**
-   * @param directories open, their identity checked
-   * @param lanes the storage lanes, not started yet
+   * Creates a replica manager.
+   *
+   * @param directories the open log directories, with their broker and cluster id verified
+   * @param lanes the unstarted storage lanes
    */
   public Partitions(Settings settings, LogDirectories directories, LaneGroup lanes, Clock clock) {
     this.settings = settings;
@@ -103,8 +105,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Open every log that is there, and start the lanes. No partition is served before the controller
-   * says so.
+   * Loads all logs and starts the lanes. No partition is served until its LeaderAndIsr request
+   * arrives.
    */
   public void start() {
     Recovery recovery = new Recovery(directories, this::owner, settings.defaults(), clock);
@@ -129,7 +131,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     lanes.start();
   }
 
-  /** Reports lost records of one log. A power loss is reported for the whole directory. */
+  /**
+   * Reports a log that ends below its checkpointed high watermark. After a power loss, the whole
+   * directory is reported instead.
+   */
   private static void checkEnd(Partition partition, LogDirectory directory) {
     PartitionLog opened = partition.log();
     if (opened.logEndOffset() < opened.checkpointedHighWatermark()) {
@@ -138,7 +143,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
           .log(
               log,
               Level.WARN,
-              "Log ends before its last high watermark: committed records were deleted or never reached the disk. They are fetched again if another replica is in sync",
+              "Log ends before its last high watermark: committed records were deleted or never"
+                  + " reached the disk. They are fetched again if another replica is in sync",
               partition.topicPartition(),
               "logEndOffset={} highWatermark={}",
               opened.logEndOffset(),
@@ -150,8 +156,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Has the controller send this broker's roles again, once for all who ask within a moment. Any
-   * thread.
+   * Asks the controller to resend this broker's partition states, coalescing requests within a
+   * short delay. Thread-safe.
    */
   private void reportToController() {
     if (reportDue.compareAndSet(false, true)) {
@@ -167,30 +173,26 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
   }
 
-  /**
-   * Give what has to wait for a disk, and may be done a little later, to a thread that can wait.
-   * Before {@link #start}.
-   */
+  /** Sets the executor for deferrable work that blocks on disk. Call before {@link #start}. */
   public void diskWork(Executor executor) {
     diskWork = executor;
   }
 
-  /** Replicate with other brokers. Before {@link #start}. */
+  /** Enables replication with other brokers. Call before {@link #start}. */
   public void replicate(ReplicaTerms terms) {
     replicaTerms = terms;
   }
 
-  /** What is served, for those who read and write. */
+  /** Returns the table of served partitions. */
   public PartitionTable table() {
     return table;
   }
 
-  /** The log directories. */
   public LogDirectories directories() {
     return directories;
   }
 
-  /** The directory that a partition's log lies in; null when the partition is gone. */
+  /** Returns the directory that holds a partition's log, or null if the partition was deleted. */
   @Nullable LogDirectory directoryOf(Partition partition) {
     return directories.placeOf(partition.topicPartition());
   }
@@ -202,7 +204,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   private StorageLane owner(TopicPartition partition) {
     StorageLane owner = storage.get(lanes.of(partition.hashCode()));
     if (owner == null) {
-      throw new IllegalStateException("lane without storage: " + partition);
+      throw new IllegalStateException("No storage lane found for partition " + partition);
     }
     return owner;
   }
@@ -232,8 +234,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * If an earlier topic's log was set aside, the response waits until the checkpoints no longer
-   * have its offsets. After a kill, its log start offset would truncate the new topic.
+   * Applies a partition state and completes the result. If an earlier topic's log was renamed to
+   * stray, the result waits until the checkpoints have dropped its offsets; otherwise, after a
+   * crash, its log start offset would truncate the new log.
    */
   private void applyAndRespond(
       StorageLane owner, LeaderAndIsr decision, CompletableFuture<ErrorCode> outcome) {
@@ -248,12 +251,12 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Whether a partition has its role already. A new controller tells a broker of all the thousands
-   * that it has, of which hardly any changes; no lane need look at the others.
+   * Returns true if the partition already has this state. A new controller resends the state of
+   * every partition, and the unchanged ones need not go to a lane.
    */
   private boolean stands(LeaderAndIsr decision) {
     if (stopsUnderWay.get() > 0) {
-      return false; // and that role may be gone when this decision's turn comes
+      return false; // a queued StopReplica may remove the role before this state is applied
     }
     PartitionProxy served = table.find(decision.topicPartition());
     LogDirectory place = directories.placeOf(decision.topicPartition());
@@ -322,13 +325,16 @@ public final class Partitions implements PartitionHost, AutoCloseable {
               .log(
                   log,
                   Level.ERROR,
-                  "partition not served until there is room",
+                  "Partition is offline until disk space or file descriptors are available",
                   topicPartition,
                   "reason={}",
                   failed.getMessage());
         }
       } else if (failing == null || failed.getCause() == null) {
-        log.error("partition not served partition={}", topicPartition, failed);
+        log.error(
+            "Failed to become leader or follower; the partition is offline partition={}",
+            topicPartition,
+            failed);
       } else {
         onDiskFailure(failing, failed);
       }
@@ -339,7 +345,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   private StorageLane.@Nullable Hosted create(
       StorageLane owner, LeaderAndIsr decision, LogConfig config) {
     TopicPartition topicPartition = decision.topicPartition();
-    LogDirectory place = directories.placeOf(topicPartition); // if there was no room to open it
+    // set if the log exists but a full disk prevented opening it
+    LogDirectory place = directories.placeOf(topicPartition);
     String why = refused.getOrDefault(topicPartition, "");
     if (why.isEmpty() && place == null) {
       why = newDisks.objection(decision, settings.brokerId(), replicaTerms.counts());
@@ -350,7 +357,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
           .log(
               log,
               decision.waitsForOtherThan(settings.brokerId()) ? Level.WARN : Level.ERROR,
-              "partition not served",
+              "Cannot serve the partition",
               topicPartition,
               "reason={}",
               why);
@@ -367,7 +374,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
           .log(
               log,
               Level.WARN,
-              "The directory of a partition with a single replica is missing, so any records it had are lost and offsets start at 0 again. To get them back, stop the broker and restore the directory, or correct log.dirs",
+              "The directory of a partition with a single replica is missing, so any records it had"
+                  + " are lost and offsets start at 0 again. To get them back, stop the broker and"
+                  + " restore the directory, or correct log.dirs",
               topicPartition,
               "directory={}",
               directory.directoryOf(topicPartition));
@@ -383,14 +392,15 @@ public final class Partitions implements PartitionHost, AutoCloseable {
             clock.wallClockMs());
     owner.put(directory, newPartition(owner, directory, created));
     if (remembered) {
-      renewCheckpoints(directory); // there was no room to forget the one before at the start
+      // the disk was too full at startup to remove the previous log's entries
+      renewCheckpoints(directory);
     }
     return owner.get(topicPartition);
   }
 
   /**
-   * KIP-516: a log that was made for another topic of the same name must not be taken for this
-   * one's.
+   * Returns true if the log belongs to this topic id, assigning the id if the log has none. A log
+   * of an earlier topic with the same name must not be reused (KIP-516).
    */
   private boolean agreeOnTopicId(StorageLane.Hosted hosted, Uuid topicId) {
     if (topicId.isZero()) {
@@ -411,7 +421,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     return known.equals(topicId);
   }
 
-  /** A damaged file counts as a missing one: the controller knows the id. */
+  /**
+   * Reads the topic id from {@code partition.metadata}. Returns null for a missing or corrupt file,
+   * which is then rebuilt from the controller's id.
+   */
   private static @Nullable Uuid readTopicId(Partition partition) {
     String problem = "the file is missing";
     try {
@@ -438,11 +451,11 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Makes way for a topic that has the name of an earlier one whose log is still here, as after
-   * ZooKeeper lost its data. Not if this broker would then lead an existing partition with an empty
-   * log: the id in ZooKeeper may be the wrong one (KAFKA-14190).
+   * Renames the log of an earlier topic with the same name to stray, as is needed after ZooKeeper
+   * loses its data. Refuses if this broker would then lead an existing partition with an empty log,
+   * because the id in ZooKeeper may be the wrong one (KAFKA-14190).
    *
-   * @return false if the log stays, and the partition is not served
+   * @return false if the log is kept and the partition cannot be served
    */
   private boolean setAside(StorageLane owner, StorageLane.Hosted hosted, LeaderAndIsr decision) {
     Partition partition = hosted.partition();
@@ -454,7 +467,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
           .log(
               log,
               Level.ERROR,
-              "Partition is not served because its log has another topic id than ZooKeeper has. Stop the broker; then delete partition.metadata in the directory to keep the records, or move the directory away to start empty",
+              "Partition is not served because its log has another topic id than ZooKeeper has."
+                  + " Stop the broker; then delete partition.metadata in the directory to keep the"
+                  + " records, or move the directory away to start empty",
               topicPartition,
               "directory={} logTopicId={} topicId={}",
               partition.log().directory(),
@@ -473,7 +488,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         .log(
             log,
             Level.WARN,
-            "Set aside the log of an earlier topic with the same name, as is left when ZooKeeper loses its data. The new topic starts empty; delete the directory when its records are not needed",
+            "Set aside the log of an earlier topic with the same name, as is left when ZooKeeper"
+                + " loses its data. The new topic starts empty; delete the directory when its"
+                + " records are not needed",
             topicPartition,
             "directory={} logTopicId={} topicId={}",
             kept,
@@ -490,7 +507,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
   }
 
-  /** A copy that nobody has gone on with since the start must not outlive its topic. */
+  /**
+   * Deletes a future log from a previous process whose move was never resumed, so that it does not
+   * outlive its topic.
+   */
   private void deleteFuture(StorageLane owner, TopicPartition topicPartition) {
     LogDirectories.Future left = directories.takeFuture(topicPartition);
     if (left != null && !directories.isOffline(left.directory())) {
@@ -539,7 +559,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         partition.onStop(leaderEpoch);
         if (delete) {
           onDeleted.accept(topicPartition);
-          partition.identity().endFile(); // before the directory's name is another topic's
+          // before a recreated topic can reuse the directory name
+          partition.identity().endFile();
           hosted.directory().deleteLog(partition.log(), owner.deletions(), clock.wallClockMs());
           owner.remove(topicPartition);
         }
@@ -558,7 +579,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
             .log(
                 log,
                 Level.INFO,
-                "partition deleted",
+                "Deleted partition",
                 topicPartition,
                 "reason=[{}] bytes={}",
                 leaderEpoch == TOPIC_DELETED_EPOCH
@@ -572,7 +593,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         onCheckpointFailure(place, failed);
       }
       if (failed.isRetriable()) {
-        owner.lane().schedule(DELETION_RETRY_MS, this::reportToController); // it then asks again
+        // the controller then resends StopReplica
+        owner.lane().schedule(DELETION_RETRY_MS, this::reportToController);
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
@@ -586,27 +608,39 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
   }
 
-  /** Be told, on its lane, of a partition that takes up a role. Before there is any. */
+  /**
+   * Sets the listener that is called, on a partition's lane, when it becomes leader or follower.
+   * Call before any partition is served.
+   */
   void onServed(Consumer<Partition> listener) {
     onServed = listener;
   }
 
-  /** Be told, on any lane, that logs are there now for which there had been no room. */
+  /**
+   * Sets the listener that asks the controller to resend this broker's partition states, for
+   * example once a full disk has space again. It may be called on any lane.
+   */
   public void onRoom(Runnable listener) {
     onRoom = listener;
   }
 
-  /** Be told, on its lane, of a partition whose log is deleted. Before there is any. */
+  /**
+   * Sets the listener that is called, on a partition's lane, when its log is deleted. Call before
+   * any partition is served.
+   */
   void onDeleted(Consumer<TopicPartition> listener) {
     onDeleted = listener;
   }
 
-  /** Have the checkpoints renewed when a log was cut or has left its directory. Before any is. */
+  /**
+   * Sets the service that rewrites checkpoints after a log is truncated, moved or deleted. Call
+   * before any partition is served.
+   */
   void checkpointBy(CheckpointRenewal renewal) {
     checkpoints = renewal;
   }
 
-  /** See {@link CheckpointRenewal#renew}. Any thread. */
+  /** Rewrites a directory's checkpoints; see {@link CheckpointRenewal#renew}. Thread-safe. */
   void renewCheckpoints(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
     checkpoints.renew(directory, done, noRoom);
   }
@@ -616,15 +650,16 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Let the copy of a partition's log, in another directory, take the log's place. On its lane.
+   * Replaces a partition's log with its future log in another directory. Runs on the partition's
+   * lane.
    *
-   * @param future which has all that the log has
+   * @param future the future log, which must have caught up
    */
   void replaceLog(Partition partition, PartitionLog future, LogDirectory target) {
     TopicPartition topicPartition = partition.topicPartition();
     StorageLane owner = owner(topicPartition);
     LogDirectory source = directories.placeOf(topicPartition);
-    partition.identity().endFile(); // it goes into the directory that is left
+    partition.identity().endFile(); // the pending file belongs to the old directory
     long nowMs = clock.wallClockMs();
     PartitionLog adopted =
         target.adopt(
@@ -642,19 +677,24 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       try {
         source.deleteLog(before, owner.deletions(), nowMs);
       } catch (StorageException failed) {
-        onCheckpointFailure(source, failed); // the next start finds two logs, and keeps this one
+        // the next startup finds both logs and keeps the new one
+        onCheckpointFailure(source, failed);
       }
       renewCheckpoints(source);
     }
-    renewCheckpoints(target); // or a kill now would have all of the copy read
+    // otherwise a crash now would make recovery scan the whole new log
+    renewCheckpoints(target);
   }
 
-  /** Whether a directory's disk has room. */
+  /** Returns the disk-full state of a directory. */
   DiskRoom room(LogDirectory directory) {
     return rooms.computeIfAbsent(directory, any -> new DiskRoom(directory.path()));
   }
 
-  /** A checkpoint could not be replaced: if there is no room for it, the old one still holds. */
+  /**
+   * Handles a failed checkpoint write. If the disk is only full, the old checkpoint remains valid
+   * and the directory stays online.
+   */
   void onCheckpointFailure(LogDirectory directory, StorageException why) {
     if (why.isFull()) {
       room(directory).onFull(why, clock.monotonicMs());
@@ -665,9 +705,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * A disk has failed: its partitions stop answering, on each lane by itself. A file that is
-   * missing from a directory which is still there is no such failure; the log that it belongs to is
-   * repaired.
+   * Takes a failed directory and its partitions offline. A missing file in a directory that still
+   * exists is not a disk failure; its log is repaired instead.
    */
   void onDiskFailure(LogDirectory directory, StorageException why) {
     if (why.isMissing() && directory.isInPlace()) {
@@ -692,8 +731,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
   }
 
   /**
-   * Close all logs, write the checkpoints, and mark each directory that nothing went wrong in as
-   * cleanly shut down. The lanes end with it.
+   * Closes all logs, stops the lanes, writes the checkpoints and marks each healthy directory as
+   * cleanly shut down.
    */
   @Override
   public void close() {
@@ -723,7 +762,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
     try {
       if (!left.await(60, TimeUnit.SECONDS)) {
-        log.error("logs not closed within 60 s, the next start recovers them");
+        log.error("Logs did not close within 60 s; the next startup will run log recovery");
         return;
       }
     } catch (InterruptedException e) {
@@ -735,7 +774,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     closed.forEach(this::markClean);
   }
 
-  /** Whether nothing writes to the logs any more; after {@link #close}. */
+  /**
+   * Returns true once all storage lanes have terminated after {@link #close}, so nothing writes to
+   * the logs.
+   */
   public boolean hasEnded() {
     return lanes.all().stream().allMatch(Lane::hasEnded);
   }
@@ -757,7 +799,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     if (why.isFull() || why.getCause() == null || (why.isMissing() && directory.isInPlace())) {
       notClean.add(directory);
       log.error(
-          "log not closed, the next start recovers it partition={} reason={}",
+          "Failed to close the log; the next startup will recover it partition={} reason={}",
           failedLog.topicPartition(),
           why.getMessage());
     } else {
@@ -780,7 +822,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     } catch (StorageException failed) {
       if (failed.isFull()) {
         log.error(
-            "no room for checkpoints, the next start recovers the logs directory={} reason={}",
+            "Cannot write checkpoints because the disk is full; the next startup will run log"
+                + " recovery directory={} reason={}",
             directory.path(),
             failed.getMessage());
       } else {

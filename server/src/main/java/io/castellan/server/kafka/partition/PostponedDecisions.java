@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Decisions that could not be carried out because there was no room for the log: nobody decides
- * them again, so they are tried again here until there is. The controller was told that these logs
- * have failed, and has no leader there until it hears otherwise. Owned by a storage lane.
+ * Retries LeaderAndIsr partition states that failed because the disk was too full to create or open
+ * the log. The controller does not resend them: it considers these replicas offline until notified
+ * otherwise. Owned by a storage lane.
  */
 final class PostponedDecisions {
   private static final long RETRY_MS = 1000;
@@ -25,11 +25,11 @@ final class PostponedDecisions {
   }
 
   /**
-   * Keep a decision.
+   * Queues a partition state for a retry.
    *
-   * @param retry carries it out, or adds it once more; whether the log is there now
-   * @param onServed runs after a round in which some were carried out
-   * @return false if it was kept before
+   * @param retry applies the state or queues it again, and returns true if the log is now available
+   * @param onRecovered runs after a retry round in which any state was applied
+   * @return false if this is a repeated failure of a queued state
    */
   boolean add(LeaderAndIsr decision, Predicate<LeaderAndIsr> retry, Runnable onServed) {
     lane.assertOwner();
@@ -41,7 +41,7 @@ final class PostponedDecisions {
     return !retrying;
   }
 
-  /** Something else has been decided since. */
+  /** Drops a partition's queued state, because a newer request supersedes it. */
   void remove(TopicPartition topicPartition) {
     lane.assertOwner();
     waiting.remove(topicPartition);

@@ -12,18 +12,18 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Moves the start of a partition's log forward, as DeleteRecords asks (KIP-107), and answers when
- * all live replicas have done the same: until then one of them could lead and show the records
- * again. Owned by the partition's lane.
+ * Handles DeleteRecords for one partition (KIP-107). It advances the log start offset and responds
+ * once all live replicas have done the same, because until then a new leader could expose the
+ * records again. Owned by the partition's lane.
  */
 final class RecordDeletion {
   private static final Logger LOG = LoggerFactory.getLogger(RecordDeletion.class);
   private static final long NOT_MOVED = -1;
 
-  /** Stands for the high watermark. */
+  /** The offset in a request that means the high watermark. */
   private static final long ALL = -1;
 
-  /** Who waits for the replicas. */
+  /** A request that waits for the low watermark to reach its offset. */
   private record Waiting(long start, BiConsumer<ErrorCode, Long> whenDone) {}
 
   private final Partition partition;
@@ -34,13 +34,13 @@ final class RecordDeletion {
   }
 
   /**
-   * Delete what comes before an offset.
+   * Deletes the records before an offset.
    *
-   * @param beforeOffset the first offset to keep; -1 for the high watermark
-   * @param timeoutMs how long the other replicas may take; then {@code REQUEST_TIMED_OUT}, though
-   *     the records are gone here
-   * @param whenDone told the start that all have, or -1 with {@code OFFSET_OUT_OF_RANGE}, {@code
-   *     POLICY_VIOLATION} or what the role says
+   * @param beforeOffset the new log start offset, or -1 for the high watermark
+   * @param timeoutMs how long to wait for the other replicas; after that the result is {@code
+   *     REQUEST_TIMED_OUT}, although the leader has deleted the records
+   * @param callback receives the low watermark, or -1 with {@code OFFSET_OUT_OF_RANGE}, {@code
+   *     POLICY_VIOLATION} or the role's error
    */
   void run(long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> whenDone) {
     partition.commitAppends();
@@ -65,7 +65,8 @@ final class RecordDeletion {
                   start);
         }
         error = log.advanceLogStart(start, partition.lane().clock().wallClockMs());
-        partition.onReport(); // followers that rest are told
+        // wakes parked followers so that they see the new log start offset
+        partition.onReport();
       } catch (StorageException failed) {
         partition.onFailure(failed);
         error = ErrorCode.KAFKA_STORAGE_ERROR;
@@ -89,7 +90,7 @@ final class RecordDeletion {
     return start < 0 ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE;
   }
 
-  /** Replicas have said where their logs begin. */
+  /** Completes the requests that the low watermark has reached. */
   void onProgress() {
     if (!waiting.isEmpty()) {
       long low = partition.lowWatermark();
@@ -97,7 +98,7 @@ final class RecordDeletion {
     }
   }
 
-  /** This broker does not lead any more, or cannot reach the log. */
+  /** Fails all pending requests, after a loss of leadership or a storage failure. */
   void failAll(ErrorCode error) {
     end(error, NOT_MOVED, Long.MAX_VALUE);
   }

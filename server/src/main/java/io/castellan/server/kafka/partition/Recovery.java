@@ -22,20 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens all logs of all directories at the start, side by side, and says how far it has come.
+ * Loads the logs of all directories in parallel at startup and logs its progress.
  *
- * <p>A log that cannot be trusted is left closed and named; its partition is not served, the others
- * are. A disk that fails takes its directory offline; on a full one the logs that need room to be
- * opened wait for it, the others are served.
+ * <p>A corrupt log is reported and left closed, and only its partition is offline. A failed disk
+ * takes its directory offline. On a full disk, logs that need space to open are retried later and
+ * the others are served.
  */
 final class Recovery {
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
   private static final long PROGRESS_SECONDS = 5;
 
-  /** A log that was opened. */
+  /** A loaded log with its directory and owning lane. */
   record Recovered(LogDirectory directory, StorageLane owner, PartitionLog partitionLog) {}
 
-  /** Gives each partition its lane. */
+  /** Maps each partition to its storage lane. */
   interface Owners {
     StorageLane of(TopicPartition partition);
   }
@@ -49,7 +49,9 @@ final class Recovery {
   private final AtomicInteger done = new AtomicInteger();
 
   /**
-   * @param config what the logs go by until their topics' settings are known
+   * Creates a loader.
+   *
+   * @param config the log config to use until the topic configs are known
    */
   Recovery(LogDirectories directories, Owners owners, LogConfig config, Clock clock) {
     this.directories = directories;
@@ -59,7 +61,7 @@ final class Recovery {
   }
 
   /**
-   * Open everything; returns when all is open.
+   * Loads all logs and blocks until done.
    *
    * @param threadsPerDirectory {@code num.recovery.threads.per.data.dir}
    */
@@ -80,7 +82,7 @@ final class Recovery {
       total += partitions.size();
       if (!partitions.isEmpty()) {
         log.info(
-            "log directory opening directory={} partitions={} clean={}",
+            "Loading logs directory={} partitions={} clean={}",
             directory.path(),
             partitions.size(),
             directory.isClean());
@@ -111,7 +113,7 @@ final class Recovery {
     groups.forEach(LaneGroup::close);
     if (total > 0) {
       log.info(
-          "logs open count={} refused={} ms={}",
+          "Loaded logs count={} corrupt={} ms={}",
           recovered.size(),
           refused.size(),
           clock.monotonicMs() - startedMs);
@@ -121,17 +123,18 @@ final class Recovery {
   private void await(CountDownLatch finished, int total, long startedMs) {
     try {
       while (!finished.await(PROGRESS_SECONDS, TimeUnit.SECONDS)) {
-        log.info("logs opening {}", progress(done.get(), total, clock.monotonicMs() - startedMs));
+        log.info(
+            "Still loading logs {}", progress(done.get(), total, clock.monotonicMs() - startedMs));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while logs were being opened", e);
+      throw new IllegalStateException("Interrupted while loading logs", e);
     }
   }
 
-  /** How far it has come, how fast, and how long the rest takes at that rate. */
+  /** Formats the progress, rate and estimated remaining time for a log line. */
   static String progress(int done, int total, long elapsedMs) {
-    String text = "done=" + done + " of=" + total;
+    String text = "done=" + done + " total=" + total;
     if (done == 0 || elapsedMs <= 0) {
       return text;
     }
@@ -159,7 +162,7 @@ final class Recovery {
       } catch (StorageException failed) {
         onFailure(directory, partition, failed);
       } catch (RuntimeException unexpected) {
-        // Damaged files may break any assumption; the other logs are still opened.
+        // Corrupt files can cause any exception; keep loading the other logs.
         log.error("Unexpected failure while opening a log partition={}", partition, unexpected);
         onFailure(
             directory,
@@ -171,39 +174,43 @@ final class Recovery {
   }
 
   /**
-   * Thousands of small logs would drown what matters; a long recovery shows in the progress lines.
+   * Logs at DEBUG only, because thousands of small logs would flood the output. The periodic
+   * progress line covers a long recovery.
    */
   private static void onSegment(TopicPartition partition, Path segment, int left) {
     log.debug(
-        "log recovering partition={} segment={} left={}", partition, segment.getFileName(), left);
+        "Recovering segment partition={} segment={} remainingSegments={}",
+        partition,
+        segment.getFileName(),
+        left);
   }
 
   private void onFailure(
       LogDirectory directory, TopicPartition partition, StorageException failed) {
     if (failed.isFull()) {
       log.error(
-          "log not opened for want of room, tried again when it is to be served partition={}"
-              + " reason={}",
+          "Cannot open the log for lack of disk space or file descriptors; will retry when the"
+              + " partition is assigned partition={} reason={}",
           partition,
           failed.getMessage());
     } else if (failed.getCause() instanceof IOException) {
       directories.takeOffline(directory.path(), failed);
     } else {
       log.error(
-          "log refused, partition not served partition={} reason={}",
+          "Cannot load a corrupt log; the partition stays offline partition={} reason={}",
           partition,
           failed.getMessage());
       refused.put(partition, failed);
     }
   }
 
-  /** What was opened and lies in a directory that is online still. */
+  /** Returns the loaded logs whose directories are still online. */
   List<Recovered> recovered() {
     ArrayDeque<Recovered> all = new ArrayDeque<>(recovered);
     return all.stream().filter(one -> !directories.isOffline(one.directory())).toList();
   }
 
-  /** The partitions whose logs cannot be trusted. */
+  /** Returns the partitions whose logs are corrupt, with the errors. */
   Map<TopicPartition, StorageException> refused() {
     return Map.copyOf(refused);
   }

@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * What a replica does after its log has lost records while the disk still works. Owned by the
- * partition's lane.
+ * Handles a replica whose log has lost records while its disk still works. Owned by the partition's
+ * lane.
  *
- * <p>If other replicas are in sync, they have the records. This one then reports a storage error
- * until the controller has taken it out of the ISR, truncates its log at the loss, and fetches the
- * rest again. The only replica in sync carries on with the gap.
+ * <p>If other replicas are in the ISR, they have the records. This replica then reports a storage
+ * error until the controller removes it from the ISR, truncates its log at the first lost offset,
+ * and fetches the rest again. If it is the only ISR member, it continues with the gap.
  */
 final class ReplicaLosses implements LogOwner {
   private static final Logger log = LoggerFactory.getLogger(ReplicaLosses.class);
@@ -34,7 +34,9 @@ final class ReplicaLosses implements LogOwner {
   private boolean reporting;
 
   /**
-   * @param reportToController has the controller send this broker's roles again
+   * Creates a handler.
+   *
+   * @param reportToController asks the controller to resend this broker's partition states
    */
   ReplicaLosses(
       Partition partition, StorageLane storage, int brokerId, Runnable reportToController) {
@@ -44,13 +46,16 @@ final class ReplicaLosses implements LogOwner {
     this.reportToController = reportToController;
   }
 
-  /** The log is in this directory from now on. */
+  /** Sets the directory that holds the log and returns this handler. */
   LogOwner in(LogDirectory place) {
     directory = place;
     return this;
   }
 
-  /** Takes up a loss that the previous process had not dealt with. Before the first decision. */
+  /**
+   * Loads a data loss that the previous process had not resolved. Call before the first
+   * LeaderAndIsr request.
+   */
   void restore() {
     lostFrom = LossFile.read(partition.log().directory()).orElse(NONE_LOST);
   }
@@ -94,7 +99,7 @@ final class ReplicaLosses implements LogOwner {
                     }));
   }
 
-  /** Writes {@code partition.metadata} again if someone has deleted it. */
+  /** Rewrites {@code partition.metadata} if it has been deleted externally. */
   void restoreTopicId(PartitionLog of) {
     Uuid topicId = partition.topicId();
     if (topicId != null
@@ -104,18 +109,24 @@ final class ReplicaLosses implements LogOwner {
     }
   }
 
-  /** The partition has gone offline for good, while its directory has not. */
+  /**
+   * Reports to the controller that the partition is offline until restart, although its directory
+   * is online.
+   */
   void onOffline() {
     lostFrom = NONE_LOST;
     reportToController.run();
   }
 
-  /** Returns whether records were lost and {@link #admits} has not dealt with that yet. */
+  /** Returns true if records were lost and {@link #admits} has not resolved the loss yet. */
   boolean isPending() {
     return lostFrom != NONE_LOST;
   }
 
-  /** Returns whether the partition may take the role that a decision gives it. */
+  /**
+   * Resolves a pending data loss if the new partition state allows it. Returns false if the replica
+   * must stay offline until it is removed from the ISR.
+   */
   boolean admits(LeaderAndIsr decision) {
     if (!isPending()) {
       return true;

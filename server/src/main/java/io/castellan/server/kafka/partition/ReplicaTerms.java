@@ -4,13 +4,14 @@ import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.replica.Membership;
 
 /**
- * What the partitions of this broker go by towards the other replicas. Any thread uses its members.
+ * The replication config and services shared by all partitions of a broker. All components are
+ * thread-safe.
  *
- * @param lagLimitMs {@code replica.lag.time.max.ms}
- * @param members who may join an ISR
- * @param requests have changes of an ISR written
- * @param fetchers bring what the leaders of other partitions have
- * @param counts how it goes
+ * @param maxLagMs {@code replica.lag.time.max.ms}
+ * @param isrEligibility decides which brokers may join an ISR
+ * @param isrChangeSubmitter persists ISR changes
+ * @param fetchers fetch from leaders for follower partitions
+ * @param stats the replication metrics
  */
 public record ReplicaTerms(
     long lagLimitMs,
@@ -18,7 +19,7 @@ public record ReplicaTerms(
     IsrRequests requests,
     Followers fetchers,
     ReplicationCounts counts) {
-  /** Of a broker that knows no other. */
+  /** The context of a broker that does not replicate. */
   static final ReplicaTerms ALONE =
       new ReplicaTerms(
           30_000,

@@ -4,7 +4,7 @@ import io.castellan.server.metrics.SharedSummary;
 import io.castellan.server.metrics.SummaryReading;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How replication fares, over all partitions of this broker. Any thread. */
+/** Replication metrics, summed over all partitions of this broker. Thread-safe. */
 public final class ReplicationCounts {
   private final LongAdder isrShrinks = new LongAdder();
   private final LongAdder isrExpansions = new LongAdder();
@@ -35,16 +35,19 @@ public final class ReplicationCounts {
     committedLost.add(records);
   }
 
-  /** Who may lack records was kept from leading those who have them, or from the ISR. */
+  /**
+   * Counts a replica with possible data loss that was kept from becoming leader or staying in the
+   * ISR.
+   */
   public void onLossPrevented() {
     lossesPrevented.increment();
   }
 
   /**
-   * This broker has elected a leader, as the controller.
+   * Records a leader election by this broker as controller.
    *
-   * @param micros from the decision until it stood in ZooKeeper
-   * @param unclean whether the leader was out of sync, and may lack records
+   * @param micros the time from the decision until it was written to ZooKeeper
+   * @param unclean whether the new leader was outside the ISR
    */
   public void onElected(long micros, boolean unclean) {
     electionMicros.add(micros);
@@ -53,45 +56,48 @@ public final class ReplicationCounts {
     }
   }
 
-  /** How many microseconds it took to elect each leader. */
+  /** Returns the distribution of leader election times in microseconds. */
   public SummaryReading electionMicros() {
     return electionMicros.read();
   }
 
-  /** How many of the elected leaders were out of sync. */
+  /** Returns the number of unclean leader elections. */
   public long uncleanElections() {
     return uncleanElections.sum();
   }
 
-  /** How often a leader here has had replicas leave its ISR. */
+  /** Returns the number of ISR shrinks by leaders on this broker. */
   public long isrShrinks() {
     return isrShrinks.sum();
   }
 
-  /** How often a leader here has had a replica join its ISR. */
+  /** Returns the number of ISR expansions by leaders on this broker. */
   public long isrExpansions() {
     return isrExpansions.sum();
   }
 
-  /** How often such a change was refused, or not answered. */
+  /** Returns the number of ISR changes that were rejected or got no response. */
   public long isrFailures() {
     return isrFailures.sum();
   }
 
-  /** Bytes that followers here have got from their leaders. */
+  /** Returns the bytes that followers on this broker have fetched from their leaders. */
   public long bytesIn() {
     return bytesIn.sum();
   }
 
   /**
-   * How often a replica that may lack records was kept from leading others that have them, or from
+   * Returns how often a replica with possible data loss was kept from becoming leader or staying in
    * the ISR.
    */
   public long lossesPrevented() {
     return lossesPrevented.sum();
   }
 
-  /** Records below the high watermark that followers here had to cut. */
+  /**
+   * Returns the number of records below the high watermark that followers on this broker have
+   * truncated.
+   */
   public long committedLost() {
     return committedLost.sum();
   }

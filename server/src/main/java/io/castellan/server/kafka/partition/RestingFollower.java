@@ -1,23 +1,23 @@
 package io.castellan.server.kafka.partition;
 
 /**
- * A follower that has all there is of a partition, and does not look at it again until it is
- * called.
+ * A follower that is caught up on a partition, and whose fetches skip that partition until it is
+ * woken.
  */
 public interface RestingFollower {
 
-  /** Its broker's id. */
+  /** Returns the follower's broker id. */
   int brokerId();
 
-  /** When it fetched last, from wherever it had come to with each partition; monotonic. */
+  /** Returns the monotonic time of the last fetch in the follower's fetch session. */
   long fetchedMs();
 
   /**
-   * The partition is not what it was. On its lane; once with {@code records}, and before that as
-   * often as there is something to tell.
+   * Notifies the follower that the partition has changed. Runs on the partition's lane, any number
+   * of times with false and then at most once with true.
    *
-   * @param records whether there may be records, or an error, for which a fetch that waits is to be
-   *     answered; else only the high watermark has moved, or the log's start
+   * @param hasRecords true if there may be records or an error, so that a delayed fetch must
+   *     complete; false if only the high watermark or log start offset moved
    */
   void wake(boolean records);
 }

@@ -6,19 +6,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The followers that have all there is of one partition, each with the log that it knows. There are
- * never more than replicas, for a broker's last word counts. Owned by the partition's lane.
+ * The caught-up followers that are parked on one partition, each with the log view that it last
+ * saw. There is at most one entry per broker. Owned by the partition's lane.
  */
 final class RestingFollowers {
   private record Resting(RestingFollower follower, LogView known) {}
 
-  /** Shared by all partitions that nobody has followed yet. */
+  /** Starts as a shared empty list, so that partitions without followers allocate nothing. */
   private List<Resting> all = List.of();
 
   /**
-   * Add one.
+   * Parks a follower, replacing any earlier entry of the same broker.
    *
-   * @param known the log that it has all of
+   * @param seenView the log view that the follower has caught up with
    */
   void add(RestingFollower follower, LogView known) {
     if (all.isEmpty()) {
@@ -30,7 +30,8 @@ final class RestingFollowers {
       if (before.brokerId() == follower.brokerId()) {
         all.set(i, added);
         if (!before.equals(follower)) {
-          before.wake(true); // of another session, which may be the broker's last one or not
+          // belongs to another fetch session, which may still be the broker's current one
+          before.wake(true);
         }
         return;
       }
@@ -39,9 +40,10 @@ final class RestingFollowers {
   }
 
   /**
-   * The log may be another one than they know.
+   * Wakes the followers that have not seen this log view.
    *
-   * @param others told of each that had all of it when it fetched last; null if nobody is to know
+   * @param isrManager receives the last caught-up time of each follower that is unparked; may be
+   *     null
    */
   void onView(LogView now, @Nullable InSyncReplicas others) {
     for (int i = all.size() - 1; i >= 0; i--) {
@@ -50,7 +52,8 @@ final class RestingFollowers {
         continue;
       }
       if (resting.known.logEndOffset() == now.logEndOffset()) {
-        // It still has all records: its fetch waits on, and is to be answered for the next ones.
+        // The follower still has all records, so it stays parked and its delayed fetch keeps
+        // waiting.
         all.set(i, new Resting(resting.follower, now));
         resting.follower.wake(false);
         continue;
@@ -64,10 +67,10 @@ final class RestingFollowers {
   }
 
   /**
-   * The ISR is another one: who is not in it has to say what it has, though the log is the same.
+   * Wakes all followers after an ISR change, because one outside the ISR must report its offset
+   * even if the log is unchanged.
    *
-   * @param others told of each that it had all of the log when it fetched last; null if nobody is
-   *     to know
+   * @param isrManager receives each follower's last caught-up time; may be null
    */
   void onIsr(@Nullable InSyncReplicas others) {
     if (others != null) {
@@ -80,7 +83,7 @@ final class RestingFollowers {
     others.onRested(follower.brokerId(), follower.fetchedMs());
   }
 
-  /** Leadership has changed, or the partition cannot be read. */
+  /** Wakes all followers, after a leadership change or an error. */
   void wakeAll() {
     List<Resting> before = all;
     all = List.of();

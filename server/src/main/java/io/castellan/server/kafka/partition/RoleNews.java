@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the log which partitions have taken up roles: each by its name, unless a whole cluster's
- * worth of them does at once, of which a number is enough. Owned by a storage lane.
+ * Logs each partition that becomes leader or follower. Beyond 100 per second, as after a controller
+ * failover, it logs only a count. Owned by a storage lane.
  */
 final class RoleNews {
   private static final Logger log = LoggerFactory.getLogger(RoleNews.class);
@@ -30,8 +30,8 @@ final class RoleNews {
     if (named < MOST_NAMED) {
       named++;
       log.info(
-          "partition {} partition={} epoch={} isr={} start={} end={}",
-          role.leads() ? "led" : "followed",
+          "Became {} partition={} leaderEpoch={} isr={} logStartOffset={} logEndOffset={}",
+          role.leads() ? "leader" : "follower",
           partition.topicPartition(),
           role.leaderEpoch(),
           role.isr(),
@@ -46,7 +46,10 @@ final class RoleNews {
 
   private void endSpell() {
     if (led + followed > 0) {
-      log.info("and many more partitions led={} followed={}", led, followed);
+      log.info(
+          "More partitions changed role and were not logged individually leaders={} followers={}",
+          led,
+          followed);
     }
     named = 0;
     led = 0;

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The appends that are in a partition's log but not in its file: they are written together and then
- * answered. Owned by the partition's lane.
+ * The appends that are staged in a partition's log but not yet written. They are written together
+ * and then acknowledged. Owned by the partition's lane.
  */
 final class StagedAppends {
-  /** An append, and what it is told once it is written. */
+  /** A staged append and the result to report once it is written. */
   record Staged(Append append, AppendResult result) {}
 
   /**
-   * How much waits for one write at most. Larger writes than this cost no less a byte, and what
-   * waits is memory that is not released.
+   * The size limit of one group write. Larger writes are no cheaper per byte and hold request
+   * buffers for longer.
    */
   private static final int MAX_BYTES = 512 * 1024;
 
@@ -27,14 +27,14 @@ final class StagedAppends {
     return staged.isEmpty();
   }
 
-  /** Take one; true if they are to be written now. */
+  /** Adds an append. Returns true if the group is full and should be written now. */
   boolean add(Append append, AppendResult result) {
     staged.add(new Staged(append, result));
     bytes += append.records().readableBytes();
     return bytes >= MAX_BYTES || staged.size() >= MAX_COUNT;
   }
 
-  /** Those that are not in the log before an offset, which are not here any more. */
+  /** Removes and returns the appends that have records at or above an offset. */
   List<Staged> takeFrom(long offset) {
     List<Staged> taken = new ArrayList<>();
     staged.removeIf(one -> one.result().lastOffset() >= offset && taken.add(one));
@@ -42,7 +42,7 @@ final class StagedAppends {
     return taken;
   }
 
-  /** All of them, which are not here any more: who is answered may append again. */
+  /** Removes and returns all appends. Returns a copy, because their callbacks may append again. */
   List<Staged> take() {
     List<Staged> taken = List.copyOf(staged);
     staged.clear();

@@ -23,16 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One storage lane with what it owns: partitions, whether they are served or only lie on disk, and
- * the files that wait to be deleted. Every method runs on the lane, or before it was started.
+ * A storage lane and what it owns: its partitions, served or not, and their files awaiting
+ * deletion. Methods run on the lane, or before it is started.
  */
 final class StorageLane {
   private static final Logger log = LoggerFactory.getLogger(StorageLane.class);
 
-  /** An open log, the directory it lies in, and the partition that it serves. */
+  /** A partition with an open log, and the log directory that holds it. */
   record Hosted(LogDirectory directory, Partition partition) {}
 
-  /** A write that takes longer has waited for a disk, and the next one may as well. */
+  /** A write that takes longer than this has blocked on disk, and the next one may too. */
   private static final long SLOW_WRITE_NANOS = 20_000_000;
 
   private static final long SLOW_SPELL_NANOS = 1_000_000_000;
@@ -50,8 +50,10 @@ final class StorageLane {
   private long slowAtNanos;
 
   /**
-   * @param mostOpenSegments how many segments may have files open
-   * @param checkpoints gives whoever renews them
+   * Creates the state of one storage lane.
+   *
+   * @param maxOpenSegments the limit on segments with open files
+   * @param checkpoints supplies the service that rewrites checkpoints
    */
   StorageLane(Lane lane, int mostOpenSegments, Supplier<CheckpointRenewal> checkpoints) {
     this.lane = lane;
@@ -108,13 +110,19 @@ final class StorageLane {
     hosted.remove(topicPartition);
   }
 
-  /** The hosted partitions; a copy, since what is done to them may change which they are. */
+  /**
+   * Returns a copy of the hosted partitions, so that the caller may add or remove partitions while
+   * iterating.
+   */
   Collection<Hosted> all() {
     lane.assertOwner();
     return List.copyOf(hosted.values());
   }
 
-  /** A partition has appends that wait for the end of the drain, to be written together. */
+  /**
+   * Registers a partition whose staged appends must be committed at the end of the lane's current
+   * drain.
+   */
   void onStaged(Partition partition) {
     lane.assertOwner();
     staged.addLast(partition);
@@ -139,25 +147,27 @@ final class StorageLane {
   }
 
   /**
-   * Whether the disk takes what is written without making us wait, as it does unless the system has
-   * more to write than it wants to remember. Any thread.
+   * Returns true if no recent write has blocked. Writes block when the kernel has too many dirty
+   * pages. Thread-safe.
    */
   boolean writesAtOnce() {
     return !slow;
   }
 
-  /** Delete the files whose time has come. */
+  /** Deletes the files whose deletion delay has expired. */
   void runDeletions(long nowMs) {
     lane.assertOwner();
     try {
       deletions.run(nowMs);
     } catch (StorageException notDeleted) {
-      // Out of use already, and deleted at the next start: the log is not the worse for it.
-      log.warn("file not deleted reason={}", notDeleted.getMessage());
+      // The file is already unused and the next startup deletes it, so the log is unaffected.
+      log.warn(
+          "Failed to delete an unused log file; the next startup will retry reason={}",
+          notDeleted.getMessage());
     }
   }
 
-  /** What the checkpoints of a directory say of the logs here. */
+  /** Returns the checkpoint offsets of this lane's logs in a directory. */
   List<LogDirectory.Positions> positions(LogDirectory directory) {
     lane.assertOwner();
     List<LogDirectory.Positions> positions = new ArrayList<>();
@@ -170,10 +180,10 @@ final class StorageLane {
   }
 
   /**
-   * Have the checkpoints say of a log what it is by now.
+   * Rewrites the checkpoints of the directory that holds a partition.
    *
-   * @param done run on the lane once they do
-   * @param noRoom run there instead if the disk is full
+   * @param done run on this lane once they are written
+   * @param onDiskFull run on this lane instead if the disk is full
    */
   void renewCheckpoints(TopicPartition topicPartition, Runnable done, Runnable noRoom) {
     Hosted one = get(topicPartition);
@@ -186,7 +196,7 @@ final class StorageLane {
     }
   }
 
-  /** See {@link CheckpointRenewal#test}. */
+  /** Schedules a test write to a partition's disk; see {@link CheckpointRenewal#test}. */
   void testDiskOf(TopicPartition topicPartition) {
     Hosted one = get(topicPartition);
     if (one != null) {
@@ -195,11 +205,11 @@ final class StorageLane {
   }
 
   /**
-   * Close every log in an orderly way and forget it.
+   * Closes and removes all logs.
    *
-   * @param closed told of each log's directory and last positions
-   * @param onFailure told of a log that could not be closed
-   * @param unclean receives the directory of a log that the next start has to check
+   * @param onClosed receives each log's directory and final offsets
+   * @param onFailure receives each log that could not be closed
+   * @param onUnclean receives the directory of each log that needs recovery at the next startup
    */
   void closeLogs(
       BiConsumer<LogDirectory, LogDirectory.Positions> closed,
@@ -219,7 +229,8 @@ final class StorageLane {
       } catch (StorageException diskFailed) {
         onFailure.accept(partitionLog, diskFailed);
         if (diskFailed.isRetriable() || diskFailed.getCause() == null) {
-          closed.accept(one.directory(), partitionLog.positions()); // all that is known still holds
+          // the known offsets are still valid
+          closed.accept(one.directory(), partitionLog.positions());
         }
       }
     }

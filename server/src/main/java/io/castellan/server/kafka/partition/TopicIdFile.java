@@ -11,13 +11,12 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The file that says which topic a log was made for (KIP-516). Forcing it takes two trips to the
- * disk, which a lane that makes a thousand logs must not wait for one after the other: so it is
- * written off the lane, a little after the log was made, and at the latest before the log's first
- * record. A crash before that leaves an empty log without the file, which takes the next topic's
- * id, as in stock.
+ * A pending write of {@code partition.metadata} (KIP-516). The write needs two fsyncs, too slow for
+ * a lane that creates thousands of logs. It therefore runs off the lane shortly after the log is
+ * created, and at the latest before the first append. A crash before then leaves an empty log
+ * without the file, which adopts the next topic id, as in Apache Kafka.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class TopicIdFile {
   private final Path directory;
@@ -41,16 +40,16 @@ final class TopicIdFile {
       return true;
     } catch (StorageException failed) {
       if (!Files.isDirectory(directory)) {
-        return false; // the topic was deleted before its turn came
+        return false; // the topic was deleted before the write ran
       }
       throw failed;
     }
   }
 
   /**
-   * Returns once the file is on disk, or its log is gone.
+   * Blocks until the file is fsynced or the log has been deleted.
    *
-   * @throws StorageException if it cannot be written; for want of room, that can be tried again
+   * @throws StorageException if the write fails; it can be retried if the disk was full
    */
   void write() {
     FutureTask<Boolean> task = Objects.requireNonNull(writing.get());
@@ -65,8 +64,8 @@ final class TopicIdFile {
   }
 
   /**
-   * The log leaves its directory: returns once nobody writes the file, and nobody will. By then the
-   * directory's name may be another topic's, which would find this one's id.
+   * Cancels the write and waits for one in progress. Call before the log leaves its directory, or a
+   * recreated topic could find this topic's id there.
    */
   void end() {
     ended = true;
@@ -84,7 +83,7 @@ final class TopicIdFile {
       throw new IllegalStateException(failed.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while a topic id was written", e);
+      throw new IllegalStateException("Interrupted while writing partition.metadata", e);
     }
   }
 }

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which topic a partition's log belongs to (KIP-516), and the file that says so for as long as it
- * is not on disk. Any thread.
+ * A partition's topic id (KIP-516) and any pending write of it to {@code partition.metadata}.
+ * Thread-safe.
  */
 final class TopicIdentity {
   private static final Logger log = LoggerFactory.getLogger(TopicIdentity.class);
@@ -17,7 +17,7 @@ final class TopicIdentity {
   private volatile @Nullable Uuid id;
   private final AtomicReference<@Nullable TopicIdFile> file = new AtomicReference<>();
 
-  /** The topic's id as far as it is known. */
+  /** Returns the topic id, or null if it is unknown. */
   @Nullable Uuid id() {
     return id;
   }
@@ -26,20 +26,20 @@ final class TopicIdentity {
     id = known;
   }
 
-  /** The file is to be written: no record may come before it. */
+  /** Registers a write that must complete before the first append. */
   void write(TopicIdFile due) {
     file.set(due);
   }
 
-  /** Whether the next record need not wait for the id. */
+  /** Returns true if no write is pending, so an append need not wait. */
   boolean isOnDisk() {
     return file.get() == null;
   }
 
   /**
-   * Returns once the id is on disk.
+   * Blocks until the topic id is fsynced.
    *
-   * @throws StorageException if it cannot be written
+   * @throws StorageException if the write fails
    */
   void awaitFile() {
     TopicIdFile due = file.get();
@@ -49,14 +49,15 @@ final class TopicIdentity {
     }
   }
 
-  /** Returns once the id is on disk, or will never be: the log goes. */
+  /** Cancels or completes any pending write, before the log is deleted or moved. */
   void endFile() {
     TopicIdFile due = file.get();
     if (due != null) {
       try {
         due.end();
       } catch (StorageException failed) {
-        log.debug("topic id of a log that goes was not written", failed);
+        log.debug(
+            "Failed to write partition.metadata for a log that is being deleted or moved", failed);
       }
     }
   }

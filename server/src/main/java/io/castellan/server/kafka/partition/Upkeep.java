@@ -18,23 +18,22 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * What the logs need now and then: retention, forcing closed segments to disk, checkpoints,
- * forgetting idle producers, deleting files whose time has come. Owned by a lane of its own, on
- * which it may wait for disks; what touches a log runs on that log's storage lane.
+ * Schedules periodic log maintenance: retention, flushing closed segments, checkpoints, producer
+ * expiration, ISR shrinking and file deletion. Owned by its own lane, which may block on disk. Work
+ * that touches a log runs on that log's storage lane.
  */
 public final class Upkeep {
 
   /**
-   * How often what is done.
+   * The intervals of the maintenance tasks.
    *
-   * @param initialDelayMs before the first retention check
+   * @param initialDelayMs the delay before the first retention check
    * @param retentionCheckMs {@code log.retention.check.interval.ms}
-   * @param flushCheckMs {@code log.flush.scheduler.interval.ms}; how often {@code flush.ms} is
-   *     looked at
+   * @param flushCheckMs {@code log.flush.scheduler.interval.ms}
    * @param highWatermarkCheckpointMs {@code replica.high.watermark.checkpoint.interval.ms}
-   * @param offsetCheckpointMs how often recovery points and log starts are written
-   * @param producerExpirationCheckMs how often idle producers are looked for
-   * @param isrCheckMs how often replicas are looked for that do not keep up
+   * @param offsetCheckpointMs the interval of the recovery point and log start offset checkpoints
+   * @param producerExpirationCheckMs the interval of the check for idle producers
+   * @param isrCheckMs the interval of the check for lagging followers
    */
   public record Settings(
       long initialDelayMs,
@@ -45,21 +44,33 @@ public final class Upkeep {
       long producerExpirationCheckMs,
       long isrCheckMs) {}
 
-  /** What a recovery reads of each log after a kill, beside some seconds' records. */
+  /**
+   * Bounds how much of each log is scanned after a process crash, apart from the last few seconds
+   * of records.
+   */
   private static final int MOST_UNMARKED_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
-  /** How many logs are marked before others have their turn on the lane: some milliseconds. */
+  /**
+   * The number of recovery marks written per task, which keeps the lane from being blocked for more
+   * than a few milliseconds.
+   */
   private static final int MARKS_AT_ONCE = 10;
 
-  /** How soon a deleted active segment is restored. A kill before that loses what it holds. */
+  /** How soon a deleted active segment is restored. A crash before then loses its records. */
   private static final long FILE_CHECK_MS = 1000;
 
-  /** How many files of a lane are looked at that often; the others with the checkpoints. */
+  /**
+   * The number of active segments per lane that each frequent check covers. The rest are checked at
+   * the checkpoint interval.
+   */
   private static final int FILES_PER_CHECK = 256;
 
-  /** Until a verification has ended, the log's recovery point cannot advance. */
+  /**
+   * The delay before a failed CRC check is retried. The log's recovery point cannot advance until
+   * it completes.
+   */
   private static final long VERIFY_RETRY_MS = 30_000;
 
   private final Settings settings;
@@ -68,14 +79,16 @@ public final class Upkeep {
   private final Lane lane;
   private final Checkpoints checkpoints;
 
-  /** Where the closed segments of each log directory are forced. */
+  /** The lane that fsyncs the closed segments of each log directory. */
   private final Map<LogDirectory, Lane> forces = new HashMap<>();
 
   /**
-   * @param producerExpirationMs {@code producer.id.expiration.ms} as it is now; any thread
-   * @param lane the owner, which may be made to wait by disks, but for no longer than a checkpoint
-   *     takes: followers that have cut their logs wait for it, and the controller
-   * @param forces wait for whole segments, each for another directory's as far as there are enough
+   * Creates the scheduler.
+   *
+   * @param producerExpirationMs a thread-safe supplier of {@code producer.id.expiration.ms}
+   * @param lane the owning lane; it must not block for longer than a checkpoint write, because
+   *     truncating followers and the controller wait for it
+   * @param flushLanes the lanes that fsync segments, ideally one per log directory
    */
   public Upkeep(
       Settings settings,
@@ -94,7 +107,7 @@ public final class Upkeep {
     partitions.checkpointBy(checkpoints);
   }
 
-  /** Begin. Before the lane is started, or from anywhere. */
+  /** Schedules the periodic tasks. Thread-safe, and may be called before the lane is started. */
   public void start() {
     lane.execute(
         () -> {
@@ -124,7 +137,7 @@ public final class Upkeep {
 
   private void repeat(long firstMs, long everyMs, Runnable work) {
     if (everyMs == Long.MAX_VALUE) {
-      return; // never, as the scheduler of flush.ms is by default
+      return; // disabled, which is the default for log.flush.scheduler.interval.ms
     }
     lane.schedule(
         firstMs,
@@ -154,9 +167,13 @@ public final class Upkeep {
     }
   }
 
-  /** Skips a log whose topic config is unknown: the broker's default retention may be shorter. */
+  /**
+   * Applies retention, unless the topic config is unknown, because the broker's default retention
+   * may be shorter.
+   */
   static void applyRetention(Partition partition) {
-    // Separately: a repair may fail for lack of the disk space that retention frees.
+    // Run the repair as a separate task, because it may fail for lack of the disk space that
+    // retention frees.
     partition.onUpkeep(PartitionLog::checkOpenFiles);
     partition.onUpkeep(
         log -> {
@@ -169,7 +186,9 @@ public final class Upkeep {
                 .log(
                     LOG,
                     Level.WARN,
-                    "No controller has assigned this log to the broker, so it is not served and retention does not apply. If its topic no longer exists, as after ZooKeeper lost its data, stop the broker and delete the directory",
+                    "No controller has assigned this log to the broker, so it is not served and"
+                        + " retention does not apply. If its topic no longer exists, as after"
+                        + " ZooKeeper lost its data, stop the broker and delete the directory",
                     partition.topicPartition(),
                     "directory={} bytes={}",
                     log.directory(),
@@ -195,7 +214,7 @@ public final class Upkeep {
   }
 
   /**
-   * Verifies the logs of a lane that were recovered from a mark, one after the other. On that lane.
+   * Runs the deferred CRC checks of a storage lane's logs, one log at a time. Runs on that lane.
    */
   private void verifyNext(StorageLane owner, Iterator<StorageLane.Hosted> rest) {
     while (rest.hasNext()) {
@@ -207,7 +226,9 @@ public final class Upkeep {
     }
   }
 
-  /** In steps, between which the flush lane does its other work. */
+  /**
+   * Runs a log's deferred CRC check in chunks, so that the flush lane can do other work in between.
+   */
   private void verify(StorageLane.Hosted one, Runnable next) {
     Partition partition = one.partition();
     Verification pending = partition.log().pendingVerification();
@@ -215,7 +236,7 @@ public final class Upkeep {
         || pending.isDamaged()
         || partition.log().isClosed()
         || partition.isOffline()) {
-      next.run(); // damage has been reported to the log
+      next.run(); // any corruption has already triggered a repair
       return;
     }
     forces
@@ -227,7 +248,8 @@ public final class Upkeep {
                 partition.lane().execute(() -> verify(one, next));
               } catch (StorageException failed) {
                 LOG.warn(
-                    "Cannot verify unflushed batches in the background; they are verified when read partition={} reason={}",
+                    "Cannot verify unflushed batches in the background; they are verified when read"
+                        + " partition={} reason={}",
                     partition.topicPartition(),
                     failed.getMessage());
                 partition.onUnreadable();
@@ -261,7 +283,7 @@ public final class Upkeep {
     }
   }
 
-  /** Closed segments are forced here, so that no append waits for the disk behind them. */
+  /** Fsyncs closed segments on the flush lanes, so that appends do not wait for it. */
   private void forceClosedSegments() {
     for (StorageLane owner : partitions.storageLanes()) {
       owner
@@ -284,14 +306,17 @@ public final class Upkeep {
     }
   }
 
-  /** What a recovery after a kill has to read is kept small. */
+  /** Writes recovery marks, which bound how much is scanned after a process crash. */
   private void markLogs() {
     for (StorageLane owner : partitions.storageLanes()) {
       owner.lane().execute(() -> markSome(owner.lane(), List.copyOf(owner.all()).iterator()));
     }
   }
 
-  /** After a start thousands may lack a mark, for which nobody is to wait. */
+  /**
+   * Writes a few recovery marks at a time, because thousands may be due after startup and appends
+   * must not wait for them.
+   */
   private static void markSome(Lane lane, Iterator<StorageLane.Hosted> all) {
     int[] marked = {0};
     while (marked[0] < MARKS_AT_ONCE && all.hasNext()) {
@@ -299,27 +324,28 @@ public final class Upkeep {
           .partition()
           .onUpkeep(
               log -> {
-                if (!log.isClosed() && log.mark(MOST_UNMARKED_BYTES)) { // else: deleted meanwhile
+                if (!log.isClosed() && log.mark(MOST_UNMARKED_BYTES)) {
+                  // a closed log was deleted meanwhile
                   marked[0]++;
                 }
               });
     }
     if (all.hasNext()) {
-      // Not at once: appends are written and answered when the queue is empty.
+      // Use a delay, because staged appends are committed only when the lane's queue is empty.
       lane.schedule(1, () -> markSome(lane, all));
     }
   }
 
-  /** Write down how far the logs of a directory are compacted. Any thread. */
+  /** Writes a directory's cleaner offset checkpoint. Thread-safe. */
   public void onCleaned(LogDirectory directory) {
     checkpoints.writeCleaned(directory);
   }
 
   /**
-   * Force what a log has handed out, and tell it.
+   * Runs a flush task on the calling thread and reports the result on the partition's lane.
    *
-   * @param from the log; another one that has taken its place meanwhile, in another directory, has
-   *     nothing to do with the task and none of its failures
+   * @param from the log that created the task; the result is ignored if a move has since replaced
+   *     that log
    */
   static void force(Partition partition, PartitionLog from, FlushTask task) {
     StorageException[] failed = new StorageException[1];
@@ -338,11 +364,12 @@ public final class Upkeep {
                         return;
                       }
                       log.onFlushed(task);
-                      if (failed[0] != null && !log.isClosed()) { // else: deleted meanwhile
+                      if (failed[0] != null && !log.isClosed()) {
+                        // a closed log was deleted meanwhile
                         throw failed[0];
                       }
                       if (!task.isDone()) {
-                        // A segment is gone, perhaps deleted by someone other than the log.
+                        // A segment file is missing and may have been deleted externally.
                         partition.repairSoon();
                       }
                     }));

@@ -1,20 +1,19 @@
 package io.castellan.server.kafka.replica;
 
 /**
- * How far a leader epoch reaches in a log (KIP-101, KIP-279).
+ * The end offset of a leader epoch in a log (KIP-101, KIP-279).
  *
- * @param epoch the largest known epoch that is not above the one asked for; {@link
- *     #UNDEFINED_EPOCH} when there is none
- * @param endOffset where the next larger one begins, or the log's end; {@link #UNDEFINED_OFFSET}
- *     when there is no answer
+ * @param epoch the largest known epoch at or below the requested one, or {@link #UNDEFINED_EPOCH}
+ * @param endOffset the start offset of the next larger epoch or the log end offset; {@link
+ *     #UNDEFINED_OFFSET} if unknown
  */
 public record EpochEnd(int epoch, long endOffset) {
-  /** An epoch that is not known. */
+  /** Denotes an unknown leader epoch. */
   public static final int UNDEFINED_EPOCH = -1;
 
-  /** An offset that is not known. */
+  /** Denotes an unknown offset. */
   public static final long UNDEFINED_OFFSET = -1;
 
-  /** No answer. */
+  /** The result when the requested epoch is unknown. */
   public static final EpochEnd UNDEFINED = new EpochEnd(UNDEFINED_EPOCH, UNDEFINED_OFFSET);
 }

@@ -1,19 +1,21 @@
 package io.castellan.server.kafka.replica;
 
-/** A follower's own log, as far as its way back to the leader depends on it. */
+/** The state of a follower's log that determines where it must truncate. */
 public interface FollowedLog {
-  /** The first offset. */
+  /** Returns the log start offset. */
   long logStartOffset();
 
-  /** The next offset to be appended. */
+  /** Returns the log end offset. */
   long logEndOffset();
 
-  /** Up to where, exclusively, the log is known to be on every replica in sync. */
+  /** Returns the follower's high watermark. */
   long highWatermark();
 
-  /** The epoch of the newest record; {@link EpochEnd#UNDEFINED_EPOCH} when no record says one. */
+  /**
+   * Returns the log's latest leader epoch, or {@link EpochEnd#UNDEFINED_EPOCH} if there is none.
+   */
   int latestEpoch();
 
-  /** How far an epoch reaches here. */
+  /** Returns the end offset of a leader epoch in this log. */
   EpochEnd endOf(int epoch);
 }

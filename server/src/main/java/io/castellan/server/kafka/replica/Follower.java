@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.replica;
 
-/** What the leader knows of one follower. */
+/** The leader's view of one follower's replication progress. */
 final class Follower {
   private static final long UNKNOWN = -1;
 
-  /** Before any time that a clock shows, wherever its zero is. */
+  /** Earlier than any clock value, whatever the clock's origin. */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final int brokerId;
@@ -24,26 +24,28 @@ final class Follower {
     return brokerId;
   }
 
-  /** Up to where, exclusively, it has the log; -1 before its first fetch. */
+  /** Returns the follower's log end offset, or -1 before its first fetch. */
   long logEndOffset() {
     return logEndOffset;
   }
 
-  /** Where its log begins; -1 while it has not said. */
+  /** Returns the follower's log start offset, or -1 if it has not reported one. */
   long logStartOffset() {
     return logStartOffset;
   }
 
-  /** The epoch of the broker's registration that it fetches under; -1 while it has not said. */
+  /** Returns the broker epoch from the follower's last fetch, or -1 if it has not reported one. */
   long brokerEpoch() {
     return brokerEpoch;
   }
 
   /**
-   * A new decision of the controller.
+   * Resets the state for a new leader epoch.
    *
-   * @param newLeader whether somebody else led before: what is known of it is of another log
-   * @param inSync whether the decision has it in the ISR: it has from now the usual time to show up
+   * @param newLeader whether another broker may have led in between, which invalidates the known
+   *     offsets
+   * @param inIsr whether the follower is in the ISR, in which case it gets the full lag time to
+   *     fetch
    */
   void onDecision(boolean newLeader, boolean inSync, long leaderEnd, long nowMs) {
     refused = false;
@@ -60,7 +62,7 @@ final class Follower {
     }
   }
 
-  /** Whether the controller has not let it into the ISR when it was last asked to. */
+  /** Returns true if the controller rejected the last proposal to add this follower to the ISR. */
   boolean isRefused() {
     return refused;
   }
@@ -69,15 +71,15 @@ final class Follower {
     refused = true;
   }
 
-  /** The controller is asked to let it into the ISR. */
+  /** Records a new proposal to add this follower to the ISR. */
   void onAsked() {
     refused = false;
   }
 
   /**
-   * It fetches from an offset, so it has what is before. It has caught up as of now when that is
-   * our log's end, and as of its fetch before when it is where our log ended then: else a follower
-   * that fetches as fast as we append would never count as caught up.
+   * Records a fetch. The follower is caught up as of now if it fetches from the leader's log end
+   * offset, or as of its previous fetch if it has reached the log end offset of that time. Without
+   * the second rule, a follower would never count as caught up under continuous appends.
    */
   void onFetch(long fetchOffset, long startOffset, long fetchEpoch, long leaderEnd, long nowMs) {
     if (fetchOffset >= leaderEnd) {
@@ -92,7 +94,9 @@ final class Follower {
     lastFetchMs = nowMs;
   }
 
-  /** It had all of our log when it fetched last, though it did not say so. */
+  /**
+   * Records that the follower was caught up at its last fetch, which skipped this parked partition.
+   */
   void onRested(long fetchedMs) {
     lastCaughtUpMs = Math.max(lastCaughtUpMs, fetchedMs);
     lastFetchMs = Math.max(lastFetchMs, fetchedMs);

@@ -3,50 +3,49 @@ package io.castellan.server.kafka.replica;
 import java.util.ArrayDeque;
 
 /**
- * A follower's way back to a prefix of its leader's log, under one leader epoch.
+ * The state machine that truncates a follower's log to a prefix of the leader's and then fetches,
+ * within one leader epoch.
  *
- * <p>What a former leader wrote and did not get replicated has to go before anything is fetched.
- * Since 2.7 the leader says so in its answer to a fetch: the follower names the epoch of its last
- * record, and a leader in whose log that epoch ended earlier answers with that end instead of
- * records (KIP-595). Leaders before that are asked with OffsetForLeaderEpoch first (KIP-101,
- * KIP-279). Either way both logs have the same records up to the end of the last epoch that both
- * know, and all else goes.
+ * <p>Unreplicated records from a former leader must be removed before anything is appended. Since
+ * Kafka 2.7, the follower sends its last fetched epoch, and a leader whose log diverges responds
+ * with that epoch's end offset instead of records (KIP-595). Older leaders are first sent
+ * OffsetForLeaderEpoch (KIP-101, KIP-279). In both cases the logs match up to the end of their last
+ * common epoch, and the rest is truncated.
  */
 public final class FollowerSync {
-  /** What to do next. */
+  /** The follower's next step. */
   public sealed interface Step permits Fetch, AskEpochEnd, Truncate, RestartAt {}
 
   /**
    * Fetch from the leader.
    *
-   * @param offset the first offset that is missing here
-   * @param lastEpoch the epoch of the record before it, for a leader that truncates on fetch;
-   *     {@link EpochEnd#UNDEFINED_EPOCH} when there is none
+   * @param offset the follower's log end offset
+   * @param lastEpoch the follower's latest leader epoch if the leader reports diverging epochs,
+   *     otherwise {@link EpochEnd#UNDEFINED_EPOCH}
    */
   public record Fetch(long offset, int lastEpoch) implements Step {}
 
   /**
-   * Ask the leader how far an epoch reaches in its log.
+   * Send OffsetForLeaderEpoch to the leader.
    *
-   * @param epoch the newest that the log knows and the leader may know too
+   * @param epoch the follower's latest epoch that the leader may also have
    */
   public record AskEpochEnd(int epoch) implements Step {}
 
   /**
-   * Remove everything from an offset on: the records, and what is known of epochs that begin there.
-   * A leader that was deposed before it wrote has no record to remove, and yet an epoch that the
-   * new leader does not know.
+   * Truncate the records and leader epochs at and above an offset. This is needed even if no record
+   * is removed, because a former leader may have an empty epoch that the new leader does not know.
    *
-   * @param offset the log's end afterwards
-   * @param committed how many of the removed offsets were below the high watermark: records that
-   *     producers may have been promised, lost by the election of a replica that was not in sync
+   * @param offset the new log end offset
+   * @param committedRecords the number of truncated offsets below the high watermark, which were
+   *     lost in an unclean leader election
    */
   public record Truncate(long offset, long committed) implements Step {}
 
   /**
-   * Remove everything, and begin the log anew: the leader has deleted all that it has.
+   * Delete the whole log, because it ends below the leader's log start offset.
    *
-   * @param offset its start and its end afterwards
+   * @param offset the new log start and end offset
    */
   public record RestartAt(long offset) implements Step {}
 
@@ -55,24 +54,25 @@ public final class FollowerSync {
   private final ArrayDeque<Step> before = new ArrayDeque<>(2);
 
   /**
-   * Begins to follow a leader.
+   * Starts following a leader.
    *
-   * @param truncatesOnFetch whether fetches are of version 12 or later
-   * @param log ours
+   * @param truncatesOnFetch whether Fetch v12 or later is used
+   * @param log the follower's log
    */
   public FollowerSync(boolean truncatesOnFetch, FollowedLog log) {
     this.truncatesOnFetch = truncatesOnFetch;
     this.log = log;
     int latest = log.latestEpoch();
     if (latest == EpochEnd.UNDEFINED_EPOCH) {
-      // No record of ours says who wrote it: only what is committed is known to be the leader's.
+      // Without leader epochs, only records below the high watermark are known to match the
+      // leader's.
       endAt(log.highWatermark());
     } else if (!truncatesOnFetch) {
       before.add(new AskEpochEnd(latest));
     }
   }
 
-  /** What to do next; the same until it is done or answered. */
+  /** Returns the next step, which stays the same until it is completed or gets a response. */
   public Step next() {
     Step first = before.peek();
     if (first != null) {
@@ -82,16 +82,16 @@ public final class FollowerSync {
     return new Fetch(log.logEndOffset(), lastEpoch);
   }
 
-  /** A {@link Truncate} or {@link RestartAt} has been carried out. */
+  /** Records that a {@link Truncate} or {@link RestartAt} step has been performed. */
   public void onDone() {
     before.remove();
   }
 
   /**
-   * The leader's answer to {@link AskEpochEnd}.
+   * Handles the leader's response to {@link AskEpochEnd}.
    *
-   * @param answer {@link EpochEnd#UNDEFINED} when it knows no epoch up to ours; without an epoch
-   *     when it is too old to name one
+   * @param leaderEpochEnd {@link EpochEnd#UNDEFINED} if the leader does not know the epoch; it has
+   *     only an offset if the leader is too old to return an epoch
    */
   public void onEpochEnd(EpochEnd answer) {
     before.clear();
@@ -99,11 +99,9 @@ public final class FollowerSync {
   }
 
   /**
-   * The leader's answer to {@link Fetch} where its log has parted from ours.
+   * Handles a diverging epoch in the leader's response to {@link Fetch}.
    *
-   * @param answer how far it has the epoch that we named
-   * @return false when it contradicts itself: nothing of ours lies beyond that, so that to fetch
-   *     again would bring the same answer again
+   * @return false if it requires no truncation, so that fetching again would get the same response
    */
   public boolean onDiverging(EpochEnd answer) {
     if (answer.epoch() >= log.latestEpoch() && answer.endOffset() >= log.logEndOffset()) {
@@ -114,11 +112,10 @@ public final class FollowerSync {
   }
 
   /**
-   * The leader's answer to {@link Fetch} where it does not have the offset.
+   * Handles OFFSET_OUT_OF_RANGE in the leader's response to {@link Fetch}.
    *
-   * @param leaderStart its first offset
-   * @param leaderEnd its log's end
-   * @return false if it has the offset after all: to fetch again at once may bring the same answer
+   * @return false if the fetch offset is within the leader's range after all, so the follower
+   *     should back off and retry
    */
   public boolean onOutOfRange(long leaderStart, long leaderEnd) {
     if (leaderEnd < log.logEndOffset()) {
@@ -143,7 +140,8 @@ public final class FollowerSync {
     } else if (own.epoch() == answer.epoch()) {
       endAt(Math.min(own.endOffset(), answer.endOffset()));
     } else {
-      // We do not know the leader's epoch. What is ours up to the one below it may still differ.
+      // The follower does not have the leader's epoch. Truncate to the end of its own previous
+      // epoch, which may still diverge.
       endAt(own.endOffset());
       if (askOn) {
         before.add(new AskEpochEnd(own.epoch()));

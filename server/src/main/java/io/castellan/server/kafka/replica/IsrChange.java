@@ -3,13 +3,13 @@ package io.castellan.server.kafka.replica;
 import java.util.List;
 
 /**
- * What a leader asks the controller, or the state znode, to make of the ISR.
+ * An ISR change that a leader proposes to the controller or writes to the partition state znode.
  *
- * @param isr broker ids
- * @param brokerEpochs of the same brokers, the registrations that they fetch under; -1 for one that
- *     does not say, and for the leader itself
- * @param leaderEpoch the asking leader's
- * @param partitionEpoch the version of the state that the change is based on
+ * @param isr the broker ids of the proposed ISR
+ * @param brokerEpochs the broker epoch of each member; -1 if it reported none, and for the leader
+ *     itself
+ * @param leaderEpoch the proposing leader's epoch
+ * @param partitionEpoch the version of the partition state that the change is based on
  */
 public record IsrChange(
     List<Integer> isr, List<Long> brokerEpochs, int leaderEpoch, int partitionEpoch) {

@@ -3,13 +3,12 @@ package io.castellan.server.kafka.replica;
 import java.util.List;
 
 /**
- * The controller's decision that this broker leads.
+ * The partition state with which this broker starts a leader epoch.
  *
- * @param leaderEpoch of the decision
- * @param partitionEpoch version of the partition's state
- * @param isr broker ids of the replicas in sync
- * @param replicas broker ids of all replicas
- * @param startOffset the first offset that is written under this epoch
+ * @param partitionEpoch the version of the partition state
+ * @param isr the broker ids of the ISR
+ * @param replicas the broker ids of all replicas
+ * @param epochStartOffset the first offset of this leader epoch
  */
 public record Leadership(
     int leaderEpoch,

@@ -1,16 +1,16 @@
 package io.castellan.server.kafka.replica;
 
-/** Which brokers live, as far as this one has heard. */
+/** Decides from this broker's cluster metadata which replicas may join an ISR. */
 @FunctionalInterface
 public interface Membership {
-  /** Whoever asks is let in: for a controller that checks by itself. */
+  /** Accepts every replica, for use when the controller checks eligibility itself. */
   Membership ALL = (brokerId, brokerEpoch) -> true;
 
   /**
-   * Whether a replica may join the ISR: its broker is registered, not shutting down, and not
-   * registered anew since the replica last fetched.
+   * Returns true if the replica's broker is registered, is not shutting down and has not
+   * re-registered since its last fetch.
    *
-   * @param brokerEpoch the registration that it fetches under; -1 when it does not say
+   * @param brokerEpoch the broker epoch from its last fetch, or -1 if it sent none
    */
   boolean mayJoin(int brokerId, long brokerEpoch);
 }

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader of a partition knows of its replicas, and what follows from it: the high
- * watermark, and which changes of the ISR to ask for. One change is under way at a time.
+ * Tracks a partition's followers on its leader, and derives the high watermark and the ISR changes
+ * to propose. At most one ISR change is pending at a time.
  */
 public final class Replicas {
   private final int self;
@@ -20,16 +20,16 @@ public final class Replicas {
   private int partitionEpoch = -1;
   private @Nullable IsrChange underWay;
 
-  /** Until when an earlier request for the change under way may yet arrive. */
+  /**
+   * The time until which an earlier request for the pending change may still reach the controller.
+   */
   private long uncertainUntilMs;
 
   /**
-   * Nothing is led at first.
+   * Creates a tracker that is not leading yet.
    *
-   * @param self this broker
-   * @param lagLimitMs {@code replica.lag.time.max.ms}: a replica that has not caught up for longer
-   *     is not in sync
-   * @param members who may join the ISR
+   * @param maxLagMs {@code replica.lag.time.max.ms}
+   * @param isrEligibility decides which replicas may join the ISR
    */
   public Replicas(int self, long lagLimitMs, Membership members) {
     this.self = self;
@@ -37,14 +37,10 @@ public final class Replicas {
     this.members = members;
   }
 
-  /**
-   * Lead, or lead on under a newer epoch.
-   *
-   * @param leaderEnd our log's end
-   */
+  /** Becomes leader, or continues as leader in a newer epoch. */
   public void onLeadership(Leadership decided, long leaderEnd, long nowMs) {
-    // Between our epoch and one that is not the next, another may have led without our hearing of
-    // it: what a follower had of our log then, it may have cut since.
+    // If an epoch was skipped, another broker may have led in between and the followers may have
+    // truncated, so their offsets are stale.
     boolean newLeader = leadership == null || decided.leaderEpoch() != leadership.leaderEpoch() + 1;
     followers.keySet().retainAll(decided.replicas());
     for (int replica : decided.replicas()) {
@@ -60,7 +56,7 @@ public final class Replicas {
     underWay = null;
   }
 
-  /** Somebody else leads, or nobody. */
+  /** Gives up leadership and clears all follower state. */
   public void onFollow() {
     leadership = null;
     followers.clear();
@@ -68,24 +64,23 @@ public final class Replicas {
     underWay = null;
   }
 
-  /** The replicas in sync, as the state znode has them for all that is known. */
+  /** Returns the last ISR known to be committed to the partition state znode. */
   public List<Integer> isr() {
     return isr;
   }
 
-  /** The version of the state that {@link #isr} is of. */
+  /** Returns the partition epoch of {@link #isr}. */
   public int partitionEpoch() {
     return partitionEpoch;
   }
 
   /**
-   * A follower fetches.
+   * Records a follower's fetch.
    *
-   * @param fetchOffset it has what is before that
-   * @param startOffset where its log begins; -1 if it does not say
-   * @param brokerEpoch the registration it fetches under; -1 if it does not say
-   * @param leaderEnd our log's end
-   * @return false if it is no replica, so that it has nothing to fetch here
+   * @param fetchOffset the follower's log end offset
+   * @param startOffset the follower's log start offset, or -1 if it sent none
+   * @param brokerEpoch the follower's broker epoch, or -1 if it sent none
+   * @return false if the broker is not a replica of this partition
    */
   public boolean onFetch(
       int follower,
@@ -103,9 +98,9 @@ public final class Replicas {
   }
 
   /**
-   * A follower that has all of our log need not say so for each partition with each fetch.
+   * Records that a parked follower was caught up, although its fetches skipped this partition.
    *
-   * @param fetchedMs when it fetched last, before our log grew
+   * @param fetchTimeMs the time of its last fetch before the leader's log grew
    */
   public void onRested(int follower, long fetchedMs) {
     Follower known = followers.get(follower);
@@ -115,14 +110,13 @@ public final class Replicas {
   }
 
   /**
-   * The high watermark as it follows from what all have. It waits for every replica that is in any
-   * ISR which may stand in ZooKeeper, and for those that are about to join. Who was refused is not:
-   * a broker that is about to stop has just caught up, and never fetches again.
+   * Returns the new high watermark: the lowest log end offset in the maximal ISR and among
+   * caught-up followers that are about to join. A follower whose join was rejected does not count,
+   * because a broker that is shutting down may catch up and then never fetch again.
    *
-   * @param current it never goes back
-   * @param leaderEnd our log's end
-   * @param minInsyncReplicas of the topic: with fewer in sync, as far as there are as many
-   *     replicas, it stands still
+   * @param current the current high watermark, which never decreases
+   * @param minInsyncReplicas the topic's minimum ISR, capped at the replica count; below it the
+   *     high watermark does not advance
    */
   public long highWatermark(long current, long leaderEnd, int minInsyncReplicas, long nowMs) {
     if (isr.size() < Math.min(minInsyncReplicas, followers.size() + 1)) {
@@ -141,11 +135,7 @@ public final class Replicas {
     return Math.max(current, lowest);
   }
 
-  /**
-   * The start of the log below which no replica has anything: what was deleted everywhere.
-   *
-   * @param leaderStart our log's
-   */
+  /** Returns the low watermark: the lowest log start offset among the live replicas. */
   public long lowWatermark(long leaderStart) {
     long lowest = leaderStart;
     for (Follower follower : followers.values()) {
@@ -157,10 +147,10 @@ public final class Replicas {
   }
 
   /**
-   * From where on every replica in sync has the log; each deletes what is old by itself.
+   * Returns the highest log start offset in the ISR. Replicas apply retention independently, so
+   * theirs can differ.
    *
-   * @param leaderStart where our log begins
-   * @return {@code Long.MAX_VALUE} while one of them has not said
+   * @return the offset, or {@code Long.MAX_VALUE} while any member has not reported one
    */
   public long commonStart(long leaderStart) {
     long highest = leaderStart;
@@ -176,10 +166,10 @@ public final class Replicas {
   }
 
   /**
-   * Whether a follower that has just fetched is to join the ISR: it has all that is committed, and
-   * all that was there when this epoch began.
+   * Proposes adding a follower to the ISR if it has reached both the high watermark and the start
+   * of the current leader epoch.
    *
-   * @return the change to ask for, which is under way then; null for none
+   * @return the change to submit, which is now pending, or null
    */
   public @Nullable IsrChange expansion(int follower, long highWatermark) {
     Leadership led = leadership;
@@ -199,11 +189,10 @@ public final class Replicas {
   }
 
   /**
-   * Whether members have to leave the ISR, because they have not caught up for too long. To be
-   * asked every half of that time.
+   * Proposes removing the ISR members that have not caught up within {@code
+   * replica.lag.time.max.ms}. Call this at half that interval.
    *
-   * @param leaderEnd our log's end
-   * @return the change to ask for, which is under way then; null for none
+   * @return the change to submit, which is now pending, or null
    */
   public @Nullable IsrChange shrinkage(long leaderEnd, long nowMs) {
     Leadership led = leadership;
@@ -221,39 +210,37 @@ public final class Replicas {
     return wanted.size() < isr.size() ? ask(led, wanted) : null;
   }
 
-  /** The change that waits to be granted, to be asked for again; null for none. */
+  /** Returns the pending ISR change, for a retry, or null if there is none. */
   public @Nullable IsrChange again() {
     return underWay;
   }
 
   /**
-   * No answer came to a request for the change under way.
+   * Records that a request for the pending change got no response.
    *
-   * <p>For a while a refusal proves nothing: that request may be on its way yet, and be granted
-   * when it arrives. Not for ever: a member that has died will not be let in however often it is
-   * asked for, and the high watermark waits for it until that is believed.
+   * <p>That request may still arrive and be committed, so rejections are ignored for {@code
+   * replica.lag.time.max.ms}. The limit is needed because a dead replica is rejected every time,
+   * and it holds back the high watermark until a rejection is accepted.
    */
   public void onLost(long nowMs) {
     uncertainUntilMs = nowMs + lagLimitMs;
   }
 
-  /** Whether a change is the one that waits for its answer. */
+  /** Returns true if this is the pending ISR change. */
   public boolean isUnderWay(IsrChange change) {
     return change.equals(underWay);
   }
 
   /**
-   * The state has been written.
+   * Applies a committed partition state.
    *
-   * @param leaderEpoch that it names
-   * @param writtenIsr that it holds
-   * @param epoch its version
-   * @return false if it says nothing about this leadership, or nothing new
+   * @return false if the state is from another leader epoch or is not newer than the current one
    */
   public boolean onWritten(int leaderEpoch, List<Integer> writtenIsr, int epoch) {
     Leadership led = leadership;
     if (led == null || led.leaderEpoch() != leaderEpoch || epoch <= partitionEpoch) {
-      return false; // a late answer must not pass for that to the change now under way
+      // a late response must not be taken for the response to the pending change
+      return false;
     }
     isr = List.copyOf(writtenIsr);
     partitionEpoch = epoch;
@@ -262,10 +249,10 @@ public final class Replicas {
   }
 
   /**
-   * The change was refused and nothing was written: a member may not join at the moment.
+   * Handles the rejection of a change because a replica is not eligible.
    *
-   * @return false if it may be written later, so that it has to be asked for {@link #again} until
-   *     it is written or the controller decides anew
+   * @return false if an earlier request may still be committed, so the change must be {@linkplain
+   *     #again retried} until it is committed or the controller sends new state
    */
   public boolean onRefused(IsrChange refused, long nowMs) {
     if (nowMs < uncertainUntilMs || !refused.equals(underWay)) {

@@ -67,7 +67,7 @@ class CompactionTest {
 
   private static void put(TestLog test, @Nullable String... keysAndValues) {
     AppendResult result = test.append(keyed(Compression.NONE, keysAndValues));
-    assertEquals(ErrorCode.NONE, result.error(), () -> "refused: " + result.message());
+    assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
   }
 
   private void produce(TestLog test, long producer, int sequence, String key, String value) {
@@ -91,7 +91,9 @@ class CompactionTest {
     buf.release();
   }
 
-  /** One pass, as the cleaner makes it; returns how many groups were replaced. */
+  /**
+   * Runs one compaction pass, as the log cleaner does, and returns the number of groups replaced.
+   */
   private int compact(TestLog test) {
     Cleanable range = Cleanable.of(test.log.view(), test.config, nowMs);
     int replaced = 0;
@@ -106,7 +108,7 @@ class CompactionTest {
   }
 
   @Test
-  void leavesTheLastRecordOfEachKeyAtItsOffset() throws Exception {
+  void retainsLatestRecordOfEachKeyAtItsOriginalOffset() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     try (TestLog test = create()) {
@@ -141,7 +143,7 @@ class CompactionTest {
   }
 
   @Test
-  void holdsNoSegmentThatItDoesNotReadAndStopsAtOneThatHasGone() throws Exception {
+  void retainsSegmentsOnlyWhileReadingAndAbortsIfOneIsDeleted() throws Exception {
     try (TestLog test = create()) {
       for (int i = 0; i < 10; i++) {
         put(test, "k" + i, "x".repeat(600));
@@ -156,7 +158,9 @@ class CompactionTest {
         assertTrue(test.log.replace(cleaned, nowMs));
         test.log.advanceLogStart(5, nowMs);
         test.deletions.run(Long.MAX_VALUE);
-        assertFalse(cleaned.sources().get(0).retain(), "closed, so that its space is free");
+        assertFalse(
+            cleaned.sources().get(0).retain(),
+            "the replaced segment is closed, which frees its disk space");
         assertThrows(
             CompactionStoppedException.class, () -> compaction.cleanNext(test.log.lastRecords()));
       }
@@ -168,7 +172,7 @@ class CompactionTest {
   }
 
   @Test
-  void givesUpAtARecordThatWouldFillTheHeap() throws Exception {
+  void failsCompactionOnRecordTooLargeForHeap() throws Exception {
     try (TestLog test = create("segment.bytes", "1000000")) {
       ByteBuf bomb = Unpooled.directBuffer();
       new RecordBatchBuilder(bomb)
@@ -190,7 +194,7 @@ class CompactionTest {
   }
 
   @Test
-  void neverTouchesTheActiveSegmentNorWhatIsTooYoung() throws Exception {
+  void skipsActiveSegmentAndRecordsWithinMinCompactionLag() throws Exception {
     try (TestLog test = create("min.compaction.lag.ms", "1000")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
@@ -208,7 +212,7 @@ class CompactionTest {
   }
 
   @Test
-  void retentionBySizeGoesPastTheEmptySegmentsThatCompactionLeaves() throws Exception {
+  void sizeRetentionDeletesPastEmptyCompactedSegments() throws Exception {
     try (TestLog test = create("cleanup.policy", "compact,delete", "retention.bytes", "3000")) {
       for (int i = 0; i < 40; i++) {
         put(test, "same", "x".repeat(100));
@@ -228,7 +232,7 @@ class CompactionTest {
   }
 
   @Test
-  void isDueWhenARecordHasWaitedTooLongHoweverLittleIsDirty() throws Exception {
+  void maxCompactionLagTriggersCleaningRegardlessOfDirtyRatio() throws Exception {
     try (TestLog test =
         create("max.compaction.lag.ms", "5000", "min.cleanable.dirty.ratio", "1.0")) {
       put(test, "a", "1");
@@ -242,7 +246,7 @@ class CompactionTest {
   }
 
   @Test
-  void keepsATombstoneUntilItsHorizonHasPassed() throws Exception {
+  void retainsTombstoneUntilDeleteHorizon() throws Exception {
     try (TestLog test = create()) {
       put(test, "a", "1", "b", "2");
       put(test, "a", null);
@@ -265,7 +269,7 @@ class CompactionTest {
   }
 
   @Test
-  void dropsWhatWasAbortedAndItsMarkerAfterAHorizon() throws Exception {
+  void removesAbortedRecordsAndLaterTheirMarkers() throws Exception {
     try (TestLog test = create()) {
       produce(test, 7, 0, "a", "aborted");
       produce(test, 8, 0, "b", "committed");
@@ -273,14 +277,18 @@ class CompactionTest {
       end(test, 8, ControlRecord.Type.COMMIT);
       produce(test, 7, 1, "c", "open");
       test.log.roll(nowMs);
-      // Nothing at or above the first open transaction, so not this segment.
+      // The segment contains an open transaction, so it is not cleanable.
       assertFalse(Cleanable.of(test.log.view(), test.config, nowMs).isDue(test.config));
       end(test, 7, ControlRecord.Type.COMMIT);
       test.log.roll(nowMs);
       compact(test);
       assertEquals(List.of("1:committed", "4:open"), test.readAll());
-      assertEquals(List.of(1L, 2L, 3L, 4L, 5L), baseOffsets(test), "markers stay for now");
-      assertEquals(1, abortedCount(test), "the marker is there still, and needs its entry");
+      assertEquals(
+          List.of(1L, 2L, 3L, 4L, 5L),
+          baseOffsets(test),
+          "transaction markers are retained until the delete horizon");
+      assertEquals(
+          1, abortedCount(test), "the retained abort marker keeps its transaction index entry");
       nowMs += DAY;
       put(test, "z", "1");
       test.log.roll(nowMs);
@@ -313,7 +321,7 @@ class CompactionTest {
   }
 
   @Test
-  void keepsTheSequenceOfAProducerWhoseRecordsAreAllSuperseded() throws Exception {
+  void preservesProducerSequenceWhenAllItsRecordsAreCompactedAway() throws Exception {
     try (TestLog test = create()) {
       ByteBuf first = Unpooled.directBuffer();
       new RecordBatchBuilder(first)
@@ -338,7 +346,7 @@ class CompactionTest {
   }
 
   @Test
-  void goesOnWhereAFullMapHasEndedThePass() throws Exception {
+  void nextPassResumesWhereOffsetMapFilledUp() throws Exception {
     CleanerBench small =
         new CleanerBench(
             new CleanerBench.Share(10 * OffsetMap.ENTRY_BYTES, 0.9, 1000), n -> {}, () -> false);
@@ -354,7 +362,9 @@ class CompactionTest {
           while (compaction.hasNext()) {
             test.log.replace(compaction.cleanNext(test.log.lastRecords()), nowMs);
           }
-          assertTrue(compaction.endOffset() > range.firstDirtyOffset(), "a pass makes progress");
+          assertTrue(
+              compaction.endOffset() > range.firstDirtyOffset(),
+              "each pass must advance the first dirty offset");
           test.log.onCleaned(compaction);
         }
         range = Cleanable.of(test.log.view(), test.config, nowMs);
@@ -369,7 +379,7 @@ class CompactionTest {
   }
 
   @Test
-  void leavesALogAloneThatWasCutMeanwhile() throws Exception {
+  void discardsCompactionIfLogWasTruncatedMeanwhile() throws Exception {
     try (TestLog test = create()) {
       put(test, "a", "1");
       put(test, "a", "2");
@@ -381,7 +391,9 @@ class CompactionTest {
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
         test.log.roll(nowMs);
-        assertFalse(test.log.replace(cleaned, nowMs), "its source is the same segment, but cut");
+        assertFalse(
+            test.log.replace(cleaned, nowMs),
+            "the source segment was truncated during the compaction");
         cleaned.discard();
         assertFalse(test.log.onCleaned(compaction));
       }
@@ -396,7 +408,7 @@ class CompactionTest {
   }
 
   @Test
-  void leavesALogAloneThatHasChangedMeanwhile() throws Exception {
+  void discardsCompactionIfSourceSegmentWasDeletedMeanwhile() throws Exception {
     try (TestLog test = create("cleanup.policy", "compact,delete", "retention.ms", "1000")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
@@ -416,7 +428,7 @@ class CompactionTest {
   }
 
   @Test
-  void aCrashBetweenAnyTwoRenamesLosesAndDuplicatesNothing() throws Exception {
+  void crashDuringSegmentSwapLosesAndDuplicatesNoRecords() throws Exception {
     for (int died = 0; died <= 8; died++) {
       Path here = Files.createDirectory(root.resolve("died-" + died));
       List<String> overrides = List.of("cleanup.policy", "compact", "segment.bytes", "200");
@@ -439,17 +451,18 @@ class CompactionTest {
           cleaned.segment().release();
         }
         test.crash();
-        assertEquals(died == 0 ? before : compacted, test.readAll(), "died at rename " + died);
+        assertEquals(
+            died == 0 ? before : compacted, test.readAll(), "crashed after rename " + died);
         assertTrue(
             test.files().stream().noneMatch(name -> name.matches(".*(cleaned|swap|deleted)")),
-            () -> "left behind");
+            () -> "temporary files remain after recovery");
         test.appendValues(TestLog.NOW, "goes on");
       }
     }
     bench.close();
   }
 
-  /** What happens to the names of log files when a compaction ends, in its order. */
+  /** Returns the file operations of a segment swap, in order. */
   private static List<Runnable> renames(Compaction.Cleaned cleaned) {
     List<Runnable> renames = new ArrayList<>();
     renames.add(() -> cleaned.segment().renameTo(SegmentFiles.SWAP));
@@ -462,7 +475,7 @@ class CompactionTest {
   }
 
   @Test
-  void aReaderThatHoldsAnOldViewReadsTheCompactedLog() throws Exception {
+  void readerWithStaleViewReadsCompactedSegment() throws Exception {
     try (TestLog test = create("file.delete.delay.ms", "0")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
@@ -483,7 +496,7 @@ class CompactionTest {
   }
 
   @Test
-  void compactsMessageSetsOfOldMagicWithoutChangingIt() throws Exception {
+  void compactsLegacyMessageSetsWithoutUpConverting() throws Exception {
     Path directory = Files.createDirectories(root.resolve(TestLog.PARTITION.toString()));
     ByteArrayOutputStream segment = new ByteArrayOutputStream();
     List<String> expected = new ArrayList<>();
@@ -536,7 +549,7 @@ class CompactionTest {
   }
 
   @Test
-  void stopsWhenItIsToldToAndLeavesNothingBehind() throws Exception {
+  void abortedCompactionLeavesNoFiles() throws Exception {
     try (TestLog test = create()) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);

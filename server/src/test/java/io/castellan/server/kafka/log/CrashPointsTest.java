@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A log is opened as a crash at every single change of its files would have left it: a kill, which
- * leaves all that was written, and a cut of the power, which leaves what was forced and by chance
- * some of the rest.
+ * Recovers a log from the state that a crash would leave after each file operation. A process kill
+ * preserves everything written; a power loss preserves what was fsynced and a random part of the
+ * rest.
  */
 class CrashPointsTest {
   private static final List<Step> ANY =
@@ -80,20 +80,20 @@ class CrashPointsTest {
 
   private static final int STEPS = Integer.getInteger("castellan.crash.steps", 30);
 
-  /** One moment of so many is looked at, by chance. */
+  /** On average, one in this many crash points is tested. */
   private static final int EVERY = Integer.getInteger("castellan.crash.every", 4);
 
-  /** Of whoever goes on with a log that a crash has left. */
+  /** The leader epoch used for appends after recovery. */
   private static final int NEXT_EPOCH = 1000;
 
-  /** What is found when the log is opened. */
+  /** The contents of a log after recovery. */
   private record Found(
       NavigableMap<Long, String> records,
       TreeSet<Long> committed,
       TreeSet<Long> ofNoEpoch,
       Map<Long, Integer> sequences) {}
 
-  /** How a directory is left. */
+  /** Writes the files as a particular kind of crash would leave them. */
   private interface Crash {
     void leave(CrashReplay replay, Path directory) throws IOException;
   }
@@ -107,31 +107,31 @@ class CrashPointsTest {
   }
 
   @Test
-  void aKillLosesNothing() throws Exception {
+  void processKillLosesNoRecords() throws Exception {
     afterEach(ANY, TestLog.config("segment.bytes", "600"), CrashReplay::afterKill);
     LogConfig large = TestLog.config("segment.bytes", "5000", "index.interval.bytes", "100");
     afterEach(ANY, large, CrashReplay::afterKill);
   }
 
   @Test
-  void aKillDuringACompactionLosesNothing() throws Exception {
+  void processKillDuringCompactionLosesNoRecords() throws Exception {
     afterEach(COMPACTED, compacted(), CrashReplay::afterKill);
   }
 
   @Test
-  void aKillLosesNothingOfATopicThatWasMadeAgain() throws Exception {
+  void processKillLosesNoRecordsOfRecreatedTopic() throws Exception {
     afterEach(MADE_AGAIN, TestLog.config("segment.bytes", "600"), CrashReplay::afterKill);
   }
 
   @Test
-  void aPowerCutLosesNothingThatWasForced() throws Exception {
+  void powerLossPreservesFlushedRecords() throws Exception {
     LogConfig config = TestLog.config("segment.bytes", "600", "flush.messages", "1");
     afterEach(ANY, config, whole());
     afterEach(ANY, config, torn());
   }
 
   @Test
-  void aPowerCutLosesNothingThatWasForcedInAPreallocatedSegment() throws Exception {
+  void powerLossPreservesFlushedRecordsInPreallocatedSegment() throws Exception {
     LogConfig config =
         TestLog.config("segment.bytes", "600", "flush.messages", "1", "preallocate", "true");
     afterEach(ANY, config, whole());
@@ -139,16 +139,16 @@ class CrashPointsTest {
   }
 
   @Test
-  void aPowerCutDuringACompactionLosesNothingThatWasForced() throws Exception {
+  void powerLossDuringCompactionPreservesFlushedRecords() throws Exception {
     LogConfig config = compacted("flush.messages", "1");
     afterEach(COMPACTED, config, whole());
     afterEach(COMPACTED, config, torn());
   }
 
   @Test
-  void aPowerCutLeavesALogThatOpens() throws Exception {
-    // Nothing was promised, but what is left must be a log: records that were there, at their
-    // offsets, without a gap.
+  void logWithUnflushedRecordsIsRecoverableAfterPowerLoss() throws Exception {
+    // Unflushed records may be lost, but the surviving ones must keep their offsets and have no
+    // gaps.
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
     LogConfig config = TestLog.config("segment.bytes", "20000");
     new CrashWorkload(seed, disk.journal(), disk.root(), config).run(3 * STEPS, ANY);
@@ -161,9 +161,9 @@ class CrashPointsTest {
     }
   }
 
-  /** Else a follower would go on behind records that it does not have. */
+  /** Otherwise a follower would resume fetching beyond records that it does not have. */
   @Test
-  void aKillWhileALogIsCutLeavesItsBeginning() throws Exception {
+  void processKillDuringTruncationLeavesLogPrefix() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
     LogConfig config = TestLog.config("segment.bytes", "100");
     try (TestLog test = TestLog.create(disk.root(), "segment.bytes", "100")) {
@@ -181,13 +181,16 @@ class CrashPointsTest {
     }
   }
 
-  /** The copy of an empty log is, before it takes the log's place. */
+  /**
+   * This happens to the future log of an empty partition, which is flushed before it is promoted.
+   */
   @Test
-  void whatIsForcedWhileItIsEmptyIsForcedAgainWithItsFirstRecords() throws Exception {
+  void directoryIsFsyncedAgainWhenFlushedEmptyLogGetsRecords() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
     try (TestLog test = TestLog.create(disk.root())) {
       test.log.flush();
-      // Of no leader's epoch, as in older formats: else the file of epochs has the names forced.
+      // Use no leader epoch, as in older formats, because writing the epoch checkpoint would also
+      // fsync the directory.
       ByteBuf first = TestLog.batch(TestLog.NOW, "first");
       assertTrue(test.log.append(first, -1, TestLog.NOW, AppendOrigin.REPLICATION).isAppended());
       first.release();
@@ -206,7 +209,7 @@ class CrashPointsTest {
     return TestLog.config(both);
   }
 
-  /** A cut of the power that leaves what was forced. */
+  /** Returns a power loss that preserves only fsynced data. */
   private static Crash whole() {
     return (replay, directory) -> {
       replay.afterPowerCut(directory);
@@ -214,7 +217,7 @@ class CrashPointsTest {
     };
   }
 
-  /** One that leaves some of the rest as well. */
+  /** Returns a power loss that also preserves a random part of the unflushed data. */
   private Crash torn() {
     Random seeds = new Random(seed);
     return (replay, directory) -> {
@@ -223,7 +226,7 @@ class CrashPointsTest {
     };
   }
 
-  /** What a directory knows of is another start of the machine than this one. */
+  /** Writes a different boot id to the directory, as if the host had rebooted. */
   private static void startMachine(Path directory) throws IOException {
     Files.writeString(directory.resolve(MachineStart.MARK), "another start");
   }
@@ -241,7 +244,7 @@ class CrashPointsTest {
         next++;
       }
       if (next == 0) {
-        continue; // the log is still being made
+        continue; // the log is still being created
       }
       if (chance.nextInt(EVERY) > 0) {
         continue;
@@ -250,9 +253,10 @@ class CrashPointsTest {
       Path left = left(replay, crash);
       Promise before = promises.get(next - 1);
       Promise after = promises.get(Math.min(next, promises.size() - 1));
-      // What was deleted may come back: log starts are checkpointed now and then.
+      // Deleted records may reappear, because the log start offset is checkpointed only
+      // periodically.
       Map<Long, Set<String>> ever = written(promises, next);
-      String at = "seed " + seed + " moment " + moment;
+      String at = "seed " + seed + " crash point " + moment;
       if (chance.nextInt(20) == 0) {
         crashAgain(left, config, crash, chance, before, after, ever, at);
       }
@@ -262,7 +266,7 @@ class CrashPointsTest {
     delete(work);
   }
 
-  /** The recovery itself dies, at any of its moments. */
+  /** Crashes the recovery itself at random points and verifies the next recovery. */
   private void crashAgain(
       Path left,
       LogConfig config,
@@ -287,7 +291,12 @@ class CrashPointsTest {
       }
       replay.advanceTo(moment);
       Path second = left(replay, crash);
-      check(open(second, config, moment), before, after, ever, at + " and again at " + moment);
+      check(
+          open(second, config, moment),
+          before,
+          after,
+          ever,
+          at + " and during recovery at " + moment);
       delete(second);
     }
     delete(copy);
@@ -299,8 +308,8 @@ class CrashPointsTest {
     kept.keySet().retainAll(after.records().keySet());
     kept.forEach(
         (offset, record) -> {
-          assertEquals(record, found.records().get(offset), "lost, " + at);
-          assertTrue(!found.ofNoEpoch().contains(offset), "leader epoch lost, " + at);
+          assertEquals(record, found.records().get(offset), "record was lost, " + at);
+          assertTrue(!found.ofNoEpoch().contains(offset), "leader epoch was lost, " + at);
         });
     before
         .sequences()
@@ -308,7 +317,8 @@ class CrashPointsTest {
             (producer, sequence) -> {
               if (sequence.equals(after.sequences().get(producer))
                   && kept.values().stream().anyMatch(r -> r.startsWith(producer + ":"))) {
-                assertEquals(sequence, found.sequences().get(producer), "producer, " + at);
+                assertEquals(
+                    sequence, found.sequences().get(producer), "wrong producer sequence, " + at);
               }
             });
     found
@@ -317,19 +327,28 @@ class CrashPointsTest {
             (offset, record) ->
                 assertTrue(
                     ever.getOrDefault(offset, Set.of()).contains(record),
-                    () -> "never written so: " + offset + ":" + record + ", " + at));
+                    () ->
+                        "recovered a record that was never written: "
+                            + offset
+                            + ":"
+                            + record
+                            + ", "
+                            + at));
     for (long offset : found.committed()) {
       assertTrue(
-          !before.aborted().contains(offset), () -> "shows aborted offset " + offset + ", " + at);
+          !before.aborted().contains(offset),
+          () -> "read_committed returned aborted offset " + offset + ", " + at);
     }
     TreeSet<Long> shown = new TreeSet<>(before.committed());
     shown.retainAll(after.committed());
-    assertTrue(found.committed().containsAll(shown), () -> "hides committed records, " + at);
+    assertTrue(
+        found.committed().containsAll(shown),
+        () -> "read_committed omitted committed records, " + at);
   }
 
   /**
-   * What was written at each offset up to the step that was under way: several records where the
-   * log was cut in between, which a cut of the power may undo until the next force.
+   * Returns every record written at each offset up to the step in progress. An offset has several
+   * after a truncation, which a power loss can undo until the next fsync.
    */
   private static Map<Long, Set<String>> written(List<Promise> promises, int next) {
     Map<Long, Set<String>> all = new HashMap<>();
@@ -359,9 +378,12 @@ class CrashPointsTest {
         TestLog.NOW);
   }
 
-  /** Opens the log, reads it in both ways, and goes on with it. */
+  /**
+   * Recovers the log, reads it at both isolation levels, appends to it and checks that it reopens
+   * cleanly.
+   */
   private Found open(Path left, LogConfig config, int moment) throws IOException {
-    // Its forces cost nothing.
+    // The simulated disk skips real fsyncs, which keeps the test fast.
     Path quick = FaultyDisk.over(left).root();
     NavigableMap<Long, String> records;
     TreeSet<Long> committed = new TreeSet<>();
@@ -398,7 +420,10 @@ class CrashPointsTest {
     return new Found(records, committed, ofNoEpoch, sequences);
   }
 
-  /** Reads everything as a client does, which leaves the aborted records away. */
+  /**
+   * Reads the whole log, collecting in {@code unaborted} the offsets that are not part of an
+   * aborted transaction.
+   */
   private static NavigableMap<Long, String> read(
       PartitionLog log, Isolation isolation, Set<Long> unaborted) {
     TreeMap<Long, String> found = new TreeMap<>();
@@ -417,7 +442,8 @@ class CrashPointsTest {
           RecordBatch batch = records.batch();
           batch.ensureValid();
           assertTrue(
-              batch.baseOffset() <= at || log.config().cleanupCompact(), () -> "gap in " + found);
+              batch.baseOffset() <= at || log.config().cleanupCompact(),
+              () -> "offset gap after " + found);
           int epoch = log.view().leaderEpochOf(Math.max(at, batch.baseOffset()));
           assertTrue(
               epoch == batch.partitionLeaderEpoch() || epoch < 0,

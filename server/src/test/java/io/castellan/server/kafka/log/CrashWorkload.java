@@ -20,18 +20,18 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Work on one log in a log directory, by chance: appends in and out of transactions, rolls,
- * deletions from either end, compactions, checkpoints. After each step it notes what a crash may no
- * longer undo.
+ * A random workload on one log: transactional and plain appends, rolls, truncations, record
+ * deletions, compactions and checkpoints. After each step it records the state that recovery must
+ * preserve.
  */
 final class CrashWorkload {
   /**
-   * What the log holds at a moment.
+   * The expected contents of the log at one point in the file journal.
    *
-   * @param moment of the journal
-   * @param records all data records by their offsets, as {@code producer:key=value}
-   * @param aborted the offsets of those that were aborted
-   * @param committed the offsets of those that a reader of committed records sees
+   * @param crashPoint the position in the file journal
+   * @param records all data records by offset, as {@code producer:key=value}
+   * @param aborted the offsets of aborted records
+   * @param committed the offsets visible to a read_committed consumer
    * @param sequences the last sequence number of each producer
    */
   record Promise(
@@ -41,7 +41,10 @@ final class CrashWorkload {
       TreeSet<Long> committed,
       Map<Long, Integer> sequences) {}
 
-  /** The steps that are taken, each as often as it stands here. */
+  /**
+   * The kinds of workload step. Repeating a step in the list passed to {@code run} makes it more
+   * likely.
+   */
   enum Step {
     APPEND,
     TRANSACTION,
@@ -94,7 +97,7 @@ final class CrashWorkload {
     return opened;
   }
 
-  /** Does so many steps, then ends in an orderly way, and returns what was promised by when. */
+  /** Runs random steps, shuts down cleanly and returns the expected state after each step. */
   List<Promise> run(int steps, List<Step> which) {
     promise();
     for (int i = 0; i < steps; i++) {
@@ -141,7 +144,7 @@ final class CrashWorkload {
             sequences(log)));
   }
 
-  /** The last sequence number of each producer that a log knows. */
+  /** Returns the last sequence number of each active producer. */
   static Map<Long, Integer> sequences(PartitionLog log) {
     return log.activeProducers().stream()
         .collect(Collectors.toMap(ActiveProducer::producerId, ActiveProducer::lastSequence));
@@ -168,7 +171,7 @@ final class CrashWorkload {
     }
   }
 
-  /** The topic is deleted, which ends with the checkpoints, and another one gets its name. */
+  /** Deletes the topic, rewrites the checkpoints and creates a new topic with the same name. */
   private void makeAgain() {
     directory.deleteLog(log, new DeletionQueue(), TestLog.NOW);
     checkpoint(List.of());
@@ -230,14 +233,15 @@ final class CrashWorkload {
   private void write(ByteBuf buf, AppendOrigin origin) {
     try {
       AppendResult result = log.append(buf, epoch, TestLog.NOW, origin);
-      assertEquals(ErrorCode.NONE, result.error(), () -> "refused: " + result.message());
+      assertEquals(
+          ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
       log.updateHighWatermark(log.logEndOffset());
     } finally {
       buf.release();
     }
   }
 
-  /** As a follower does; only outside of transactions, which would begin anew or go on with it. */
+  /** Truncates the log as a follower does, but never into a transaction. */
   private void truncate() {
     if (!open.isEmpty() || records.isEmpty() || random.nextInt(3) > 0) {
       return;
@@ -254,8 +258,8 @@ final class CrashWorkload {
   }
 
   /**
-   * Of whom only a marker is left a log that is cut knows no sequence number, and refuses what he
-   * sends next, as stock does.
+   * Returns true if every producer still has a data record. Otherwise truncation would lose that
+   * producer's sequence number and the log would reject its next batch, as in Apache Kafka.
    */
   private boolean remembersProducers() {
     return sequences.keySet().stream()
@@ -273,7 +277,7 @@ final class CrashWorkload {
     if (range.dirtyBytes() == 0) {
       return;
     }
-    flushClosed(); // as the cleaner does
+    flushClosed(); // as the log cleaner does
     checkpoint();
     try (CleanerBench bench = new CleanerBench(SHARE, bytes -> {}, () -> false);
         Compaction compaction = Compaction.begin(log, config, range, bench, TestLog.NOW)) {

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A file that can be derived from the records is zeroed, empty, garbage or missing at the start.
+ * Tests startup when a file that can be rebuilt from the records is zeroed, empty, corrupt or
+ * missing.
  */
 class DamagedDerivedFilesTest {
   @TempDir Path root;
@@ -37,7 +38,7 @@ class DamagedDerivedFilesTest {
         "leader-epoch-checkpoint",
         "castellan.mark"
       })
-  void theLogIsTheSameAfterwards(String suffix) throws Exception {
+  void logIsUnchangedAfterDerivedFileIsRebuilt(String suffix) throws Exception {
     for (boolean clean : new boolean[] {true, false}) {
       for (String damage : List.of("zeroed", "empty", "garbage", "missing")) {
         try (TestLog test =
@@ -67,7 +68,7 @@ class DamagedDerivedFilesTest {
   }
 
   @Test
-  void anEmptiedOffsetIndexIsRebuilt() throws Exception {
+  void rebuildsEmptiedOffsetIndex() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int i = 0; i < 10; i++) {
         test.appendValues(TestLog.NOW + i, "x".repeat(5000));
@@ -77,13 +78,13 @@ class DamagedDerivedFilesTest {
       byte[] before = Files.readAllBytes(index);
       damage(index, "empty");
       test.restart();
-      test.log.close(); // the active segment's entries are in memory until then
+      test.log.close(); // closing writes the active segment's buffered index entries
       assertEquals(9 * OffsetIndex.ENTRY_BYTES, before.length);
       assertArrayEquals(before, Files.readAllBytes(index));
     }
   }
 
-  /** Three segments, each with its own leader epoch and an aborted transaction. */
+  /** Writes three segments, each with its own leader epoch and an aborted transaction. */
   private static void fill(TestLog test) {
     for (int epoch = 1; epoch <= 3; epoch++) {
       test.log.roll(TestLog.NOW);

@@ -11,14 +11,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Index entries have no checksum, and only the first and the last are checked at start. */
+/**
+ * Tests reads through a corrupt offset index. Index entries have no checksum, and startup checks
+ * only the first and last.
+ */
 class DamagedIndexTest {
   @TempDir Path root;
 
-  /** The entry points to a later batch, into a batch, beyond the file, or before it. */
+  /**
+   * The entry points to a later batch, into a batch, past the end of the file or before its start.
+   */
   @ParameterizedTest
   @ValueSource(ints = {72, 1, 20, 1 << 20, -(1 << 20)})
-  void aWrongPositionDoesNotHideRecords(int error) throws IOException {
+  void corruptIndexPositionDoesNotSkipRecords(int error) throws IOException {
     try (TestLog test = TestLog.create(root, "index.interval.bytes", "1")) {
       for (String value : List.of("a", "b", "c", "d", "e")) {
         test.appendValues(TestLog.NOW, value);

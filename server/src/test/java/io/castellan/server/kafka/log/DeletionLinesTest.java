@@ -20,7 +20,7 @@ class DeletionLinesTest {
 
   @ParameterizedTest
   @CsvSource({"retention.ms, 1000", "retention.bytes, 72"})
-  void retentionNamesThePartitionTheRuleAndTheOffsets(String key, String value) throws Exception {
+  void retentionLogsPartitionReasonAndOffsets(String key, String value) throws Exception {
     try (TestLog test = TestLog.create(root, key, value);
         LogLines lines = new LogLines()) {
       test.appendValues(TestLog.NOW - 2000, "a");
@@ -40,7 +40,7 @@ class DeletionLinesTest {
   }
 
   @Test
-  void aFutureTimestampIsReportedOnceItBlocksRetention() throws Exception {
+  void warnsOnceWhenFutureTimestampBlocksRetention() throws Exception {
     try (TestLog test = TestLog.create(root, "retention.ms", Long.toString(DAY_MS));
         LogLines lines = new LogLines()) {
       test.appendValues(TestLog.NOW + 365 * DAY_MS, "a");
@@ -57,7 +57,7 @@ class DeletionLinesTest {
   }
 
   @Test
-  void tenThousandPartitionsGiveAHundredLinesAndASummary() {
+  void limitsPerPartitionLinesTo100PlusSummary() {
     List<Runnable> timers = new ArrayList<>();
     PartitionLogger logger = new PartitionLogger(timers::add);
     try (LogLines lines = new LogLines()) {

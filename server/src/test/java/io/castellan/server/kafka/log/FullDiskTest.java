@@ -22,12 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A disk that runs full and has room again, at any write of a log. */
+/** Tests a log whose disk fills up and is freed again at arbitrary writes. */
 class FullDiskTest {
   @TempDir Path root;
 
   @RepeatedTest(5)
-  void whatFindsNoRoomLeavesNothingBehind() throws Exception {
+  void appendThatHitsFullDiskIsRolledBack() throws Exception {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
     FaultyDisk disk = FaultyDisk.over(root);
@@ -59,8 +59,8 @@ class FullDiskTest {
         } catch (StorageException full) {
           assertTrue(full.isFull(), () -> full + " seed " + seed);
           refused++;
-          // A roll may have written the first of them: those are in the log, though nobody was
-          // told.
+          // A roll may have written the first staged batches. They are in the log but were never
+          // acknowledged.
           long kept = test.log.logEndOffset() - accepted.size();
           accepted.addAll(staged.subList(0, (int) kept));
           sequences = recount(before, test);
@@ -70,8 +70,11 @@ class FullDiskTest {
         assertEquals(accepted, test.readAll(), "seed " + seed);
       }
       disk.heal();
-      assertTrue(refused > 10, "refused " + refused + " seed " + seed);
-      assertEquals(0, test.log.view().truncations(), "nobody had seen what was undone");
+      assertTrue(refused > 10, "failed appends: " + refused + " seed " + seed);
+      assertEquals(
+          0,
+          test.log.view().truncations(),
+          "rolling back unpublished appends does not count as a truncation");
       test.crash();
       assertEquals(accepted, test.readAll(), "seed " + seed);
       test.appendValues(TestLog.NOW, "more");
@@ -80,7 +83,7 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(strings = {".log", ".index", ".timeindex"})
-  void aRollThatFailsLeavesNoFileThatHidesWhatComesNext(String missing) throws Exception {
+  void failedRollLeavesNoStraySegmentFile(String missing) throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (TestLog test = TestLog.create(disk.root(), "segment.bytes", "1000")) {
       test.appendValues(TestLog.NOW, "x".repeat(500));
@@ -105,7 +108,7 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anEmptySegmentThatHidesRecordsIsDropped(boolean clean) throws Exception {
+  void recoveryDeletesEmptySegmentOverlappingPreviousOne(boolean clean) throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int i = 0; i < 4; i++) {
         test.appendValues(TestLog.NOW, "v" + i);
@@ -128,7 +131,7 @@ class FullDiskTest {
   }
 
   @Test
-  void retentionMakesRoomWhereThereIsNoneForAnotherSegment() throws Exception {
+  void retentionFreesSpaceEvenIfRollFails() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (TestLog test =
         TestLog.create(disk.root(), "segment.bytes", "300", "retention.ms", "1000")) {
@@ -147,7 +150,7 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(strings = {".timeindex", ".snapshot", LeaderEpochs.FILE + ".tmp"})
-  void anEndThatFoundNoRoomIsTriedAgain(String missing) throws Exception {
+  void closeCanBeRetriedAfterDiskFull(String missing) throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (TestLog test = TestLog.create(disk.root())) {
       test.appendValues(TestLog.NOW, "x".repeat(500));
@@ -163,7 +166,7 @@ class FullDiskTest {
     }
   }
 
-  /** The sequences that the log expects next. */
+  /** Returns the next expected sequence number of each producer. */
   private static int[] recount(int[] before, TestLog test) {
     int[] next = before.clone();
     for (ActiveProducer producer : test.log.activeProducers()) {

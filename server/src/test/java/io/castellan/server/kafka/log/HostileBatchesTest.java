@@ -18,8 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Batches whose checksum is right and whose other bytes are anything. An exception would stop the
- * partition's lane, and with it the broker; what is let in must be read, found and recovered.
+ * Appends batches with a valid CRC but otherwise arbitrary bytes. An append must never throw, which
+ * would stop the storage lane and the broker, and every accepted batch must be readable, searchable
+ * and recoverable.
  */
 class HostileBatchesTest {
   private static final int ROUNDS = 1500;
@@ -39,7 +40,7 @@ class HostileBatchesTest {
         "cleanup.policy=compact",
         "segment.bytes=2000"
       })
-  void areRefusedOrKeptButNeverThrow(String setting) throws Exception {
+  void malformedBatchIsRejectedOrAppendedWithoutException(String setting) throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     String[] keyAndValue = setting.split("=", 2);
@@ -50,7 +51,7 @@ class HostileBatchesTest {
         kept += result.error() == ErrorCode.NONE ? 1 : 0;
         test.log.view().offsetForTimestamp(random.nextLong());
       }
-      assertTrue(kept > 0, "nothing was kept, so nothing was tried");
+      assertTrue(kept > 0, "no batch was accepted, so the test covered nothing");
       List<String> all = test.readAll();
       long end = test.log.logEndOffset();
       test.crash();
@@ -64,7 +65,7 @@ class HostileBatchesTest {
   }
 
   @Test
-  void noSettingLetsARecordFillTheHeapForAChangeOfCodec() throws Exception {
+  void recompressionRejectsRecordTooLargeForHeap() throws Exception {
     try (TestLog test =
         TestLog.create(root, "compression.type", "lz4", "max.message.bytes", "2000000000")) {
       ByteBuf bomb = Unpooled.directBuffer();
@@ -85,8 +86,8 @@ class HostileBatchesTest {
             : TestLog.produced(random.nextInt(3), 0, random.nextInt(3), false, "d", "e");
     int changes = random.nextInt(4);
     for (int i = 0; i < changes; i++) {
-      // Mostly the header, whose fields are believed; its magic and size stay, or all would be
-      // refused alike.
+      // Mostly corrupt the header fields. Keep the magic and size, or every batch would be rejected
+      // for the same reason.
       int end = random.nextInt(4) == 0 ? batch.readableBytes() : RecordBatch.HEADER_SIZE;
       int index = CHECKSUM + 4 + random.nextInt(end - CHECKSUM - 4);
       batch.setByte(

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What producers before 0.11 send: message sets, which become batches of magic 2. */
+/**
+ * Tests appends of the message sets that producers before Kafka 0.11 send, which are up-converted
+ * to magic 2.
+ */
 class LegacyAppendTest {
   @TempDir Path root;
 
@@ -43,7 +46,8 @@ class LegacyAppendTest {
     "1, SNAPPY",
     "1, LZ4"
   })
-  void messageSetsBecomeOneBatchInEveryCodec(int magic, CompressionType sent) throws Exception {
+  void upConvertsMessageSetToOneBatchForEveryCodec(int magic, CompressionType sent)
+      throws Exception {
     for (String kept : List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")) {
       try (TestLog test = TestLog.create(root.resolve(kept), "compression.type", kept)) {
         test.appendValues(TestLog.NOW, "before");
@@ -77,7 +81,8 @@ class LegacyAppendTest {
 
   @ParameterizedTest
   @CsvSource({"gzip, 1, 9", "lz4, 9, 17", "zstd, -5, 19"})
-  void theTopicSaysHowHardItsCodecTries(String codec, String quick, String hard) throws Exception {
+  void recompressionUsesTopicCompressionLevel(String codec, String quick, String hard)
+      throws Exception {
     long[] sizes = new long[2];
     for (int i = 0; i < 2; i++) {
       try (TestLog test =
@@ -96,7 +101,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void theLeadersTimeTakesThePlaceOfTheirOwn() throws Exception {
+  void logAppendTimeOverridesLegacyTimestamps() throws Exception {
     try (TestLog test = TestLog.create(root, "message.timestamp.type", "LogAppendTime")) {
       for (int magic = 0; magic < 2; magic++) {
         AppendResult result = test.append(set(magic, CompressionType.GZIP, records(3)));
@@ -109,7 +114,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void aMessageIsTooLargeWhereNotEvenTheHeaderOfABatchFits() throws Exception {
+  void rejectsMessageWhenBatchHeaderAloneExceedsMaxMessageBytes() throws Exception {
     try (TestLog test = TestLog.create(root, "max.message.bytes", "50")) {
       assertEquals(
           ErrorCode.MESSAGE_TOO_LARGE,
@@ -119,7 +124,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void wrongSetsAreRefusedAsAWhole() throws Exception {
+  void rejectsInvalidMessageSetEntirely() throws Exception {
     try (TestLog test =
         TestLog.create(
             root, "max.message.bytes", "2000", "message.timestamp.after.max.ms", "1000")) {
@@ -146,7 +151,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void aSetWhoseOffsetsAreNonsenseIsTakenAsItsOrderSays() throws Exception {
+  void ignoresProducerOffsetsInMessageSet() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       ByteBuf set = set(0, CompressionType.NONE, records(2));
       set.setLong(0, 77);
@@ -156,7 +161,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void compactedTopicsWantKeysOfOldProducersToo() throws Exception {
+  void compactedTopicRejectsLegacyMessageWithoutKey() throws Exception {
     try (TestLog test = TestLog.create(root, "cleanup.policy", "compact")) {
       ByteBuf set = set(1, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[1]));
       assertEquals(ErrorCode.INVALID_RECORD, test.append(set).error());
@@ -164,7 +169,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void recordsThatExpandTooFarAreRefused() throws Exception {
+  void rejectsRecordsAboveDecompressedSizeLimit() throws Exception {
     try (TestLog test = TestLog.create(root, "max.decompressed.message.bytes", "50000")) {
       for (int magic = 0; magic <= 2; magic++) {
         ByteBuf bomb =
@@ -178,7 +183,7 @@ class LegacyAppendTest {
   }
 
   @Test
-  void hostileSetsAreRefusedOrKeptButNeverThrow() throws Exception {
+  void malformedMessageSetIsRejectedOrAppendedWithoutException() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     List<CompressionType> codecs =
@@ -194,7 +199,7 @@ class LegacyAppendTest {
         garble(set, random);
         kept += test.append(set).error() == ErrorCode.NONE ? 1 : 0;
       }
-      assertTrue(kept > 0, "nothing was kept, so nothing was tried");
+      assertTrue(kept > 0, "no message set was accepted, so the test covered nothing");
       List<String> all = test.readAll();
       test.crash();
       assertEquals(all, test.readAll());
@@ -203,7 +208,7 @@ class LegacyAppendTest {
     }
   }
 
-  /** Changes some bytes, and mostly makes the first message's checksum right again. */
+  /** Corrupts random bytes, then usually recomputes the first message's CRC. */
   private static void garble(ByteBuf set, Random random) {
     for (int i = random.nextInt(4); i > 0; i--) {
       int index = 16 + random.nextInt(set.readableBytes() - 16);

@@ -14,10 +14,9 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * How fast a log takes batches and finds them again, on one thread, with nothing around it. A
- * program, not a test: {@code LogBenchmark [directory]}. Times are of the whole process's
- * processor, so that the compiler's threads count in the first rounds; the last rounds are those to
- * read.
+ * A single-threaded microbenchmark of log appends and reads, run as {@code LogBenchmark
+ * [directory]}. It measures process CPU time, so the first rounds include JIT compilation; use the
+ * last rounds.
  */
 final class LogBenchmark {
   private static final int RECORD_BYTES = 1024;
@@ -64,7 +63,7 @@ final class LogBenchmark {
     batch.release();
   }
 
-  /** Fetches of 1 MiB one after another, each sent with sendfile. */
+  /** Measures sequential 1 MiB fetches, each sent with sendfile. */
   private static void readThrough(TestLog test, int round) throws IOException {
     long before = cpuNanos();
     long bytes = 0;
@@ -100,10 +99,10 @@ final class LogBenchmark {
         slice.release();
       }
     }
-    report("find any offset", round, cpuNanos() - before, BATCHES, 0);
+    report("random lookup", round, cpuNanos() - before, BATCHES, 0);
   }
 
-  /** A consumer that keeps up: each append is fetched at once. */
+  /** Measures a caught-up consumer that fetches each append immediately. */
   private static void readTail(TestLog test, Compression codec, int round) {
     ByteBuf batch = batch(codec);
     int size = batch.readableBytes();
@@ -123,10 +122,11 @@ final class LogBenchmark {
         slice.release();
       }
     }
-    report("find the tail", round, nanos, BATCHES / 4, 0);
+    report("tail lookup", round, nanos, BATCHES / 4, 0);
     batch.release();
     if (found != (long) size * (BATCHES / 4)) {
-      throw new IllegalStateException("tail reads found: " + found);
+      throw new IllegalStateException(
+          "tail reads returned an unexpected number of bytes: " + found);
     }
   }
 

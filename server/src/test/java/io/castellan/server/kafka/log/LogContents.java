@@ -15,12 +15,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a log holds, for tests of other packages. */
+/** Reads the contents of a log, for tests in other packages. */
 public final class LogContents {
   private LogContents() {}
 
   /**
-   * The only record of a log that is gone: its file stays open until the slice is released.
+   * Returns a slice with one record from a temporary log that is already closed. The file stays
+   * open until the slice is released.
    *
    * @param root an empty directory
    * @param bytes the size of the record's value
@@ -32,7 +33,7 @@ public final class LogContents {
     }
   }
 
-  /** The values of all records, in their order. */
+  /** Returns the values of all records in offset order. */
   public static List<String> values(LogView view) {
     List<String> values = new ArrayList<>();
     long at = view.logStartOffset();

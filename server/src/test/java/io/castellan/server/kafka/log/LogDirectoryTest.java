@@ -32,7 +32,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void remembersLogsAcrossACleanShutdown() throws Exception {
+  void restoresLogOffsetsAfterCleanShutdown() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertFalse(directory.isClean());
       assertNull(directory.meta());
@@ -65,13 +65,15 @@ class LogDirectoryTest {
       log.abandon();
     }
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertFalse(directory.isClean(), "the mark is good for one start");
+      assertFalse(directory.isClean(), "the clean shutdown file is removed once a log is opened");
     }
   }
 
-  /** Its records end before the next segment begins: the power has taken the last of them. */
+  /**
+   * The first segment ends before the second begins, because the power loss removed its last batch.
+   */
   @Test
-  void whatCouldNotBeOpenedAfterAPowerCutIsJudgedByThatLater() throws Exception {
+  void logThatFailedToOpenAfterPowerLossGetsPowerLossRecoveryLater() throws Exception {
     Path first = root.resolve(PARTITION.toString()).resolve("00000000000000000000.log");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
@@ -100,9 +102,9 @@ class LogDirectoryTest {
     }
   }
 
-  /** Some think that a broker is helped by deleting its checkpoints. */
+  /** Operators sometimes delete the checkpoint files. */
   @Test
-  void noGapIsTakenForALossWhereTheRecoveryPointsAreLost() throws Exception {
+  void offsetGapIsNotTruncatedIfRecoveryPointCheckpointIsMissing() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
       append(log);
@@ -112,7 +114,8 @@ class LogDirectoryTest {
       log.roll(TestLog.NOW);
       append(log);
       log.abandon();
-      Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes)); // as compactions do
+      // leaves a gap, as compaction does
+      Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
     Files.writeString(root.resolve(MachineStart.MARK), "another start");
     Files.delete(root.resolve("recovery-point-offset-checkpoint"));
@@ -131,7 +134,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void isHeldByOneProcessOnly() {
+  void lockPreventsOpeningDirectoryTwice() {
     LogDirectory directory = LogDirectory.open(root);
     StorageException e = assertThrows(StorageException.class, () -> LogDirectory.open(root));
     assertTrue(String.valueOf(e.getMessage()).contains(root.toString()));
@@ -140,7 +143,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void deletedLogsMakeRoomAtOnceAndGoLater() throws Exception {
+  void deletedLogIsRenamedImmediatelyAndRemovedAfterDelay() throws Exception {
     TopicPartition longest = new TopicPartition("t".repeat(249), 0);
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log =
@@ -173,7 +176,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void deletionsThatWereUnderWayGoOn() throws Exception {
+  void resumesPendingDeletionsAfterRestart() throws Exception {
     Path gone =
         Files.createDirectories(root.resolve("topic-0.0123456789abcdef0123456789abcdef-delete"));
     Files.writeString(gone.resolve("00000000000000000000.log"), "x");
@@ -190,7 +193,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void checkpointsThatCannotBeReadAreNamedAndDiscarded() throws Exception {
+  void corruptCheckpointIsLoggedAndDeleted() throws Exception {
     for (String text : List.of("1\n0\n", "0\n2\nt 0 1\n", "0\n1\nt 0\n", "0\n1\nt 0 x\n", "zero")) {
       Path file = root.resolve("recovery-point-offset-checkpoint");
       Files.writeString(file, text);
@@ -204,7 +207,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void metaPropertiesOfStockAreReadAndKeysWithoutMeaningKept() throws Exception {
+  void readsApacheMetaPropertiesAndPreservesUnknownKeys() throws Exception {
     Files.writeString(
         root.resolve("meta.properties"),
         """
@@ -229,7 +232,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void partitionMetadataIsAsStockWritesIt() throws Exception {
+  void partitionMetadataMatchesApacheFormat() throws Exception {
     Uuid id = Uuid.parse("RW069D9JSreJgYHRQvA9zQ");
     PartitionMetadata.write(root, id);
     assertEquals(
@@ -243,7 +246,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void aLogIsNotCleanBeyondItsEnd() throws Exception {
+  void capsCleanerOffsetAtLogEndOffset() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
       append(log);
@@ -258,7 +261,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void aCopyThatTakesALogsPlaceIsCompactedFromItsStart() throws Exception {
+  void promotedFutureLogIsCompactedFromStart() throws Exception {
     Files.writeString(root.resolve("cleaner-offset-checkpoint"), "0\n1\nwith-dashes-in.it 12 3\n");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog future = openFuture(directory, null);
@@ -273,9 +276,12 @@ class LogDirectoryTest {
     }
   }
 
-  /** What follows is copied again; else the log would be deleted for a copy that lacks records. */
+  /**
+   * The rest is copied again. Otherwise the source log would be replaced by a future log with
+   * missing records.
+   */
   @Test
-  void aCopyEndsWhereThePowerHasTakenRecordsFromIt() throws Exception {
+  void futureLogIsTruncatedAtGapLeftByPowerLoss() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog copy = openFuture(directory, null);
       append(copy);

@@ -12,7 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Collects what the broker logs at INFO and above, on any thread, as {@code LEVEL message}. */
+/**
+ * Captures the broker's log output at INFO and above, from any thread, as {@code LEVEL message}.
+ */
 public final class LogLines implements AutoCloseable {
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.castellan.server.kafka");
   private final @Nullable Level before = logger.getLevel();

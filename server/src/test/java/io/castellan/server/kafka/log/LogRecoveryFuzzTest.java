@@ -163,7 +163,8 @@ class LogRecoveryFuzzTest implements FuzzTarget {
       for (long offset = view.logStartOffset(); offset < logEndOffset; offset++) {
         LogSlice slice = view.read(offset, 100, Isolation.LOG_END, true).slice();
         if (segmentsIntact) {
-          assertTrue(slice != null && firstOffset(slice) <= offset, "fetch skips offset " + offset);
+          assertTrue(
+              slice != null && firstOffset(slice) <= offset, "fetch skipped offset " + offset);
         }
         if (slice != null) {
           view.abortedTxns(offset, slice);

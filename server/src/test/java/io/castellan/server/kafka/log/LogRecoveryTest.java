@@ -26,7 +26,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left of a log after crashes and damage of every kind. */
+/** Tests log recovery after crashes and file corruption. */
 class LogRecoveryTest {
   private static final String FIRST = "00000000000000000000";
 
@@ -37,7 +37,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void cutsALastSegmentThatEndsAtAnyByteToItsLastWholeBatch() throws Exception {
+  void truncatesTornSegmentToLastCompleteBatch() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "500", "index.interval.bytes", "50")) {
       List<String> all = new ArrayList<>();
@@ -57,8 +57,8 @@ class LogRecoveryTest {
         Files.write(last, Arrays.copyOf(bytes, length));
         test.crash();
         int survivors = base + 2 * (length / batchBytes);
-        assertEquals(survivors, test.log.logEndOffset(), "cut at " + length);
-        assertEquals(all.subList(0, survivors), test.readAll(), "cut at " + length);
+        assertEquals(survivors, test.log.logEndOffset(), "file length " + length);
+        assertEquals(all.subList(0, survivors), test.readAll(), "file length " + length);
         assertEquals(length - length % batchBytes, Files.size(last));
       }
       assertEquals(base, test.appendValues(TestLog.NOW, "on it goes"));
@@ -66,14 +66,14 @@ class LogRecoveryTest {
   }
 
   @Test
-  void zerosAreNoLostPagesInABatchThatIsWhole() throws Exception {
+  void zerosInBatchWithValidCrcAreNotTreatedAsLostPages() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "one");
       long at = Files.size(lastSegment(test));
       test.appendValues(TestLog.NOW, "\0".repeat(20_000));
       test.appendValues(TestLog.NOW, "three");
       byte[] bytes = Files.readAllBytes(lastSegment(test));
-      bytes[(int) at + 7] = 0; // its offset was 1
+      bytes[(int) at + 7] = 0; // changes the base offset from 1 to 0
       Files.write(lastSegment(test), bytes);
       StorageException refused = assertThrows(StorageException.class, test::crash);
       assertTrue(
@@ -83,7 +83,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void aSegmentThatThePowerCutBetweenItsBatchesEndsTheLog() throws Exception {
+  void truncatesLogAtSegmentMissingBatchesAfterPowerLoss() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       cutFirstOfTwoSegments(test);
       test.losePower();
@@ -92,9 +92,9 @@ class LogRecoveryTest {
     }
   }
 
-  /** As a compaction leaves it. */
+  /** Compaction leaves such gaps. */
   @Test
-  void aGapBeforeTheRecoveryPointIsNoLoss() throws Exception {
+  void keepsOffsetGapBelowRecoveryPoint() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       cutFirstOfTwoSegments(test);
       test.crash();
@@ -105,9 +105,9 @@ class LogRecoveryTest {
     }
   }
 
-  /** A stock broker compacts what lies behind its recovery point, too. */
+  /** Apache Kafka also compacts segments above the recovery point. */
   @Test
-  void aGapInWhatWasCompactedIsNoLoss() throws Exception {
+  void keepsOffsetGapBelowCleanerOffset() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       cutFirstOfTwoSegments(test);
       test.log.abandon();
@@ -120,7 +120,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void whatIsMissingBeforeTheLogsStartIsNoLoss() throws Exception {
+  void keepsOffsetGapBelowLogStartOffset() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       cutFirstOfTwoSegments(test);
       test.log.abandon();
@@ -129,7 +129,7 @@ class LogRecoveryTest {
     }
   }
 
-  /** Leaves away the last of three batches, which is as long as the others. */
+  /** Writes two segments and removes the last of the first segment's three equal-sized batches. */
   private static void cutFirstOfTwoSegments(TestLog test) throws IOException {
     for (String value : List.of("a", "b", "c")) {
       test.appendValues(TestLog.NOW, value);
@@ -142,7 +142,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void noFlippedByteIsEverServed() throws Exception {
+  void neverServesRecordsWithFlippedBits() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     try (TestLog test =
@@ -170,8 +170,8 @@ class LogRecoveryTest {
         try {
           test.crash();
           List<String> left = test.readAll();
-          // Bytes outside the checksum change an offset at most, and only where order still allows
-          // it: what is there is intact.
+          // A flip outside the CRC can only change an offset, and only if the order stays valid, so
+          // the remaining records are intact.
           assertTrue(left.size() <= all.size(), "seed " + seed);
           if (left.size() < all.size()) {
             cut++;
@@ -180,7 +180,7 @@ class LogRecoveryTest {
         } catch (StorageException e) {
           assertTrue(
               e.getMessage() != null && e.getMessage().contains(file.toString()),
-              () -> "names the file: " + e.getMessage());
+              () -> "the error must name the file: " + e.getMessage());
           refused++;
         }
         Files.write(file, good);
@@ -188,24 +188,26 @@ class LogRecoveryTest {
           Files.delete(index);
         }
       }
-      assertTrue(refused > 100 && cut > 0, "seed " + seed + " refused " + refused + " cut " + cut);
+      assertTrue(
+          refused > 100 && cut > 0,
+          "seed " + seed + " failed to open " + refused + " truncated " + cut);
       test.crash();
       assertEquals(all, test.readAll(), "seed " + seed);
     }
   }
 
   @Test
-  void afterAKillOnlyWhatCameAfterTheMarkIsRead() throws Exception {
+  void processCrashRecoveryScansOnlyAfterRecoveryMark() throws Exception {
     try (TestLog test = TestLog.create(root, "index.interval.bytes", "50")) {
       test.append(TestLog.produced(7, 0, 0, false, "a", "b"), 3);
       test.appendValues(TestLog.NOW + 9, "latest");
-      // A client that had no answers sends all of these again.
+      // A producer that received no responses retries both of these batches.
       test.append(TestLog.produced(7, 0, 2, false, "c"), 5);
       test.append(TestLog.produced(7, 0, 3, false, "d"), 5);
       test.log.mark(0);
       test.append(TestLog.batch(TestLog.NOW, "after"), 6);
       List<String> all = test.readAll();
-      flip(test, 70); // in the first record: who reads it from the disk notices
+      flip(test, 70); // corrupts the first record, which a full scan would detect
       test.crash();
       assertEquals(6, test.log.logEndOffset());
       assertEquals(new LeaderEpochs.Entry(3, 3), test.log.view().endOffsetForEpoch(4));
@@ -217,14 +219,17 @@ class LogRecoveryTest {
       flip(test, 70);
       assertEquals(all, test.readAll());
       flip(test, 70);
-      assertThrows(StorageException.class, test::losePower, "the machine went down");
+      assertThrows(
+          StorageException.class,
+          test::losePower,
+          "a power loss forces a full scan, which detects the corruption");
       flip(test, 70);
       test.crash();
     }
   }
 
   @Test
-  void aMarkAtTheEndOfAPreallocatedLogCounts() throws Exception {
+  void usesRecoveryMarkAtEndOfPreallocatedSegment() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(TestLog.NOW, "a");
       test.appendValues(TestLog.NOW, "b");
@@ -238,9 +243,9 @@ class LogRecoveryTest {
     }
   }
 
-  /** As where too many sockets are open. */
+  /** This happens when connections have exhausted the file descriptors. */
   @Test
-  void aMarkThatCannotBeWrittenCostsNoLog() throws Exception {
+  void failureToWriteRecoveryMarkKeepsPreviousMarkValid() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "a");
       assertTrue(test.log.mark(0));
@@ -248,15 +253,15 @@ class LogRecoveryTest {
       Files.createDirectory(test.directory.resolve(RecoveryMark.FILE + ".tmp"));
       assertFalse(test.log.mark(0));
       test.appendValues(TestLog.NOW, "c");
-      flip(test, 70); // before the mark that was written
+      flip(test, 70); // corrupts a batch before the first mark
       test.crash();
       assertEquals(3, test.log.logEndOffset());
     }
   }
 
-  /** Or a client that had no answer would write twice what its readers have deleted since. */
+  /** Otherwise a producer retry would duplicate records that have since been deleted. */
   @Test
-  void aMarkRemembersProducersWhoseRecordsAreDeleted() throws Exception {
+  void recoveryMarkKeepsStateOfProducersWithDeletedRecords() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(7, 0, 0, false, "a"));
       test.append(TestLog.produced(8, 0, 0, false, "b"));
@@ -269,7 +274,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void aMarkOfAnotherPastIsPassedOver() throws Exception {
+  void ignoresRecoveryMarkWrittenBeforeTruncation() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.batch(TestLog.NOW, "a"), 3);
       test.append(TestLog.produced(7, 0, 0, false, "lost"), 3);
@@ -279,7 +284,8 @@ class LogRecoveryTest {
       test.log.truncateTo(1, TestLog.NOW);
       assertFalse(Files.exists(file));
       test.append(TestLog.batch(TestLog.NOW, "b"), 4);
-      Files.write(file, mark); // as if a process had cut the log that knows no marks
+      // simulates a truncation by Apache Kafka, which leaves the mark in place
+      Files.write(file, mark);
       test.crash();
       assertEquals(List.of("0:a", "1:b"), test.readAll());
       assertTrue(test.log.activeProducers().isEmpty());
@@ -294,7 +300,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void damageInTheMiddleIsRefusedNamingFileAndPosition() throws Exception {
+  void corruptionInMiddleFailsRecoveryWithFileAndPosition() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int i = 0; i < 5; i++) {
         test.appendValues(TestLog.NOW, "value " + i);
@@ -310,12 +316,13 @@ class LogRecoveryTest {
           e.getMessage() != null
               && e.getMessage().contains(file + " at position " + 2 * batchBytes),
           () -> String.valueOf(e.getMessage()));
-      assertArrayEquals(bytes, Files.readAllBytes(file), "nothing is changed in what is refused");
+      assertArrayEquals(
+          bytes, Files.readAllBytes(file), "a log that fails to open must not be modified");
     }
   }
 
   @Test
-  void everySegmentIsPreallocated() throws Exception {
+  void preallocatesEveryNewSegment() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(TestLog.NOW, "a");
       assertEquals(100000, Files.size(lastSegment(test)));
@@ -328,7 +335,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void aPreallocatedTailOfZerosIsCut() throws Exception {
+  void truncatesPreallocatedZerosAfterCrash() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.log.roll(TestLog.NOW);
       test.appendValues(TestLog.NOW, "a");
@@ -343,9 +350,9 @@ class LogRecoveryTest {
     }
   }
 
-  /** With a gigabyte for each of ten thousand partitions that would take half an hour. */
+  /** Searching 1 GiB for each of thousands of partitions would make startup far too slow. */
   @Test
-  void aPreallocatedTailIsNotSearched() throws Exception {
+  void recoveryDoesNotScanPreallocatedTail() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (TestLog test =
         TestLog.create(disk.root(), "segment.bytes", "50000000", "preallocate", "true")) {
@@ -363,7 +370,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void missingAndGarbledIndexesAreMadeAnew() throws Exception {
+  void rebuildsMissingAndCorruptIndexes() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     try (TestLog test =
@@ -401,7 +408,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void abortedTransactionsAreFoundAgainWhenTheirIndexIsLost() throws Exception {
+  void rebuildsLostTransactionIndex() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "400")) {
       for (int i = 0; i < 6; i++) {
         test.append(TestLog.produced(7, 0, i, true, "t" + i));
@@ -445,7 +452,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void tidiesUpWhatACrashHasLeftBehind() throws Exception {
+  void cleansUpTemporaryFilesAfterCrash() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "500")) {
       for (int i = 0; i < 12; i++) {
         test.appendValues(TestLog.NOW, "v" + i);
@@ -462,7 +469,8 @@ class LogRecoveryTest {
               FIRST + ".index.cleaned")) {
         Files.write(test.directory.resolve(leftover), first);
       }
-      // An output of the compaction whose other output had not been renamed yet: undone.
+      // A .swap file is discarded if a .cleaned file shows that the compaction did not finish
+      // renaming.
       Files.write(
           test.directory.resolve(FIRST + ".log.swap"), "rubbish".getBytes(StandardCharsets.UTF_8));
       test.restart();
@@ -475,7 +483,7 @@ class LogRecoveryTest {
                 || name.contains("99."),
             name);
       }
-      // One that had ended takes the place of what it was made of, whatever that looks like.
+      // A completed .swap file replaces its source segment, whatever that contains.
       test.log.close();
       Files.move(
           test.directory.resolve(FIRST + ".log"), test.directory.resolve(FIRST + ".log.swap"));
@@ -487,7 +495,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void theLogStartsWhereItsCheckpointSays() throws Exception {
+  void restoresLogStartOffsetFromCheckpoint() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "a", "b", "c");
       test.log.advanceLogStart(2, TestLog.NOW);
@@ -502,12 +510,13 @@ class LogRecoveryTest {
   }
 
   @Test
-  void anEpochThatHasLeftNoRecordsDoesNotClaimThoseOfAnotherAfterACrash() throws Exception {
+  void truncatedEmptyLeaderEpochDoesNotReappearAfterCrash() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.batch(TestLog.NOW, "one"), 5);
       test.log.becomeLeader(7);
-      test.log.flush(); // which writes the epochs
-      test.log.truncateTo(1, TestLog.NOW); // deposed before it wrote: epoch 6 leads on elsewhere
+      test.log.flush(); // writes the leader epoch checkpoint
+      // loses leadership before any append; the other leader has epoch 6
+      test.log.truncateTo(1, TestLog.NOW);
       test.append(TestLog.batch(TestLog.NOW, "two"), 6);
       test.crash();
       assertEquals(6, test.log.view().latestLeaderEpoch());
@@ -516,7 +525,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void leaderEpochsSurviveACrashWithTheirRecords() throws Exception {
+  void leaderEpochsWithRecordsSurviveCrash() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int epoch = 3; epoch < 9; epoch += 2) {
         test.log.becomeLeader(epoch);
@@ -525,7 +534,7 @@ class LogRecoveryTest {
       test.log.becomeLeader(20);
       assertEquals(20, test.log.view().latestLeaderEpoch());
       test.crash();
-      // Nothing was written under it, and nobody was told of it.
+      // Epoch 20 has no records, so it can safely be lost.
       assertEquals(7, test.log.view().latestLeaderEpoch());
       assertEquals(new LeaderEpochs.Entry(3, 1), test.log.view().endOffsetForEpoch(4));
       test.restart();

@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What those settings of a topic do to its logs that no other test is about. */
+/** Tests the effects of the topic configs that no other log test covers. */
 class LogSettingsTest {
   private final Path root;
 
@@ -20,7 +20,7 @@ class LogSettingsTest {
   }
 
   @Test
-  void aPreallocatedSegmentHasItsFullSizeUntilItIsClosed() throws Exception {
+  void preallocatedSegmentIsTrimmedWhenClosed() throws Exception {
     try (TestLog test =
         TestLog.create(root, "preallocate", "true", "segment.bytes", "20000", "segment.ms", "9")) {
       test.appendValues(TestLog.NOW, "a");
@@ -28,7 +28,7 @@ class LogSettingsTest {
       test.appendValues(TestLog.NOW + 10, "b");
       assertEquals(20_000, size(test, 1));
       long used = size(test, 0);
-      assertTrue(used > 0 && used < 200, () -> used + " bytes of one record");
+      assertTrue(used > 0 && used < 200, () -> used + " bytes for a segment with one record");
       test.restart();
       assertEquals(used, size(test, 1));
     }
@@ -39,7 +39,7 @@ class LogSettingsTest {
   }
 
   @Test
-  void aFullIndexClosesItsSegment() throws Exception {
+  void fullIndexRollsSegment() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.index.bytes", "50", "index.interval.bytes", "0")) {
       for (int i = 0; i < 40; i++) {
@@ -57,7 +57,7 @@ class LogSettingsTest {
   }
 
   @Test
-  void logsRollAtDifferentTimesWithinTheJitter() {
+  void segmentJitterSpreadsRollTimes() {
     LogConfig config = TestLog.config("segment.ms", "10000", "segment.jitter.ms", "4000");
     long[] ages =
         IntStream.range(0, 100)
@@ -68,7 +68,7 @@ class LogSettingsTest {
   }
 
   @Test
-  void aRecordIsForcedOnceItHasWaitedForFlushMs() throws Exception {
+  void flushesAfterFlushMs() throws Exception {
     try (TestLog test = TestLog.create(root, "flush.ms", "1000")) {
       test.appendValues(TestLog.NOW, "a");
       test.log.flushIfDue(TestLog.NOW + 999);

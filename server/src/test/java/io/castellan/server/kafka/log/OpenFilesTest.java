@@ -21,7 +21,7 @@ class OpenFilesTest {
 
   private final Path root;
 
-  /** What waits for the lane, which is the test's thread. */
+  /** The tasks queued for the lane, which the test thread runs. */
   private final ConcurrentLinkedQueue<Runnable> lane = new ConcurrentLinkedQueue<>();
 
   private final OpenFiles openFiles = new OpenFiles(MOST, lane::add);
@@ -46,12 +46,12 @@ class OpenFilesTest {
   }
 
   @Test
-  void forcingASegmentThatIsDeletedMeanwhileIsGivenUp() throws Exception {
+  void flushTaskStopsIfSegmentIsDeletedMeanwhile() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
       for (int i = 0; i < 5; i++) {
         test.appendValues(TestLog.NOW, "x".repeat(200));
       }
-      test.crash(); // the files are closed
+      test.crash(); // reopening leaves the files closed
       FlushTask task = test.log.pendingFlush();
       assertNotNull(task);
       test.log.applyRetention(TestLog.NOW + 1_000_000);
@@ -64,7 +64,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void whatIsWrittenAnewWhileSegmentsAreForcedDoesNotCountAsForced() throws Exception {
+  void recoveryPointExcludesRecordsRewrittenDuringFlush() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "300")) {
       for (int i = 0; i < 5; i++) {
         test.appendValues(TestLog.NOW, "x".repeat(200));
@@ -82,13 +82,13 @@ class OpenFilesTest {
   }
 
   @Test
-  void aLogOpensNoFileUntilItIsUsedAndNoMoreThanTheBound() throws Exception {
+  void opensFilesLazilyAndStaysWithinLimit() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
       List<String> expected = fill(test, 100);
       test.restart();
       test.log.countIn(openFiles);
-      assertEquals(0, openFiles.count(), "opened and not used");
+      assertEquals(0, openFiles.count(), "loading a log must leave no segment open");
       assertTrue(test.log.view().segmentCount() > 3 * MOST);
       for (int i = 0; i < 3; i++) {
         assertEquals(expected, test.readAll());
@@ -105,7 +105,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void theLastReaderOfADeletedSegmentKeepsItsFile() throws Exception {
+  void deletedSegmentStaysOpenForLastReader() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
       test.appendValues(TestLog.NOW, "old".repeat(70));
       assertTrue(test.log.view().segments()[0].closeFiles());
@@ -136,7 +136,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void aReaderNeverFindsAFileClosedUnderIt() throws Exception {
+  void neverClosesFileDuringConcurrentRead() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
       List<String> expected = fill(test, 60);

@@ -32,7 +32,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void assignsOffsetsEpochAndTimeInPlace() throws Exception {
+  void appendAssignsOffsetsLeaderEpochAndTimestamp() throws Exception {
     try (TestLog test = TestLog.create(root, "message.timestamp.type", "LogAppendTime")) {
       test.log.becomeLeader(7);
       ByteBuf batch = TestLog.batch(5, "a", "b", "c").retain();
@@ -55,7 +55,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void theLargestTimestampIsFoundAsLongAsItsSegmentIsThere() throws Exception {
+  void maxTimestampLookupIncludesDeletedRecordsWhileSegmentExists() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(3000, "a");
       test.appendValues(1000, "b");
@@ -67,7 +67,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void whatIsReadIsWhatWasWrittenAcrossSegmentsAndIndexes() throws Exception {
+  void readsBackAppendedRecordsAcrossSegmentsAndRestarts() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     try (TestLog test =
@@ -105,7 +105,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void readsStopAtTheHighWatermark() throws Exception {
+  void readsStopAtHighWatermark() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "a", "b");
       ByteBuf unreplicated = TestLog.batch(1, "c");
@@ -124,7 +124,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void theFirstBatchIsWholeEvenIfItIsTooLarge() throws Exception {
+  void returnsOversizedFirstBatchOnlyWithMinOneBatch() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "x".repeat(500));
       test.appendValues(1, "y".repeat(700));
@@ -144,7 +144,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void whatWasWrittenLastIsAtHandAfterARollToo() throws Exception {
+  void recentAppendsCountAsCachedAfterRoll() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "16000000")) {
       String large = "x".repeat(900_000);
       for (int i = 0; i < 4; i++) {
@@ -159,22 +159,23 @@ class PartitionLogTest {
   }
 
   @Test
-  void whoCannotWaitFindsWhatWasWrittenLatelyAndNothingOlder() throws Exception {
+  void nonBlockingReadReturnsOnlyRecentAppends() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "2000000")) {
       test.appendValues(1, "before");
       test.restart();
       assertFalse(findsWithoutWaiting(test, 0));
-      String large = "x".repeat(5000); // an entry of the index for each, and a roll now and then
+      // large enough for one index entry per batch and occasional rolls
+      String large = "x".repeat(5000);
       for (int offset = 1; offset < 1000; offset++) {
         test.appendValues(1, large);
-        assertTrue(findsWithoutWaiting(test, Math.max(1, offset - 300)), "at " + offset);
+        assertTrue(findsWithoutWaiting(test, Math.max(1, offset - 300)), "at offset " + offset);
       }
       assertFalse(findsWithoutWaiting(test, 0));
     }
   }
 
   @Test
-  void aViewKnowsThatItsLogHasBeenCut() throws Exception {
+  void viewDetectsLaterTruncation() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
@@ -206,7 +207,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void writesAnotherCodecWhenTheTopicWantsIt() throws Exception {
+  void recompressesWithTopicCodec() throws Exception {
     try (TestLog test = TestLog.create(root, "compression.type", "zstd")) {
       test.append(TestLog.batch(Compression.GZIP, 1, "a", "b"));
       test.append(TestLog.batch(Compression.NONE, 1, "c"));
@@ -221,7 +222,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void findsOffsetsByTime() throws Exception {
+  void findsOffsetsByTimestamp() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "3000", "index.interval.bytes", "100")) {
       for (int i = 0; i < 200; i++) {
@@ -244,7 +245,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void refusesWrongBatchesAndAppendsNothing() throws Exception {
+  void rejectsInvalidBatchesWithoutAppending() throws Exception {
     try (TestLog test =
         TestLog.create(root, "max.message.bytes", "2000", "cleanup.policy", "compact")) {
       test.appendValues(1, "good");
@@ -276,7 +277,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void namesTheRecordsThatAreWrong() throws Exception {
+  void reportsIndexesOfInvalidRecords() throws Exception {
     try (TestLog test = TestLog.create(root, "message.timestamp.after.max.ms", "1000")) {
       ByteBuf buf = Unpooled.directBuffer();
       new RecordBatchBuilder(buf)
@@ -302,7 +303,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void rollsByTimeAndRetentionDeletesByTimeAndSize() throws Exception {
+  void rollsAndDeletesSegmentsByTime() throws Exception {
     try (TestLog test =
         TestLog.create(
             root, "segment.ms", "1000", "retention.ms", "5000", "retention.bytes", "-1")) {
@@ -318,7 +319,7 @@ class PartitionLogTest {
       assertTrue(test.files().contains("00000000000000000000.log.deleted"));
       test.deletions.run(TestLog.NOW + 18_000 + 60_002);
       assertFalse(test.files().contains("00000000000000000000.log.deleted"));
-      // Deleted and due, and yet not pulled from under its reader.
+      // The file is deleted, but the slice that retains it can still read it.
       assertTrue(TestLog.bytes(held).length > 0);
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -332,7 +333,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void aViewThatIsOldFindsThatItsSegmentsAreGone() throws Exception {
+  void staleViewHandlesDeletedSegments() throws Exception {
     try (TestLog test =
         TestLog.create(
             root, "segment.bytes", "1000", "index.interval.bytes", "50", "retention.ms", "1")) {
@@ -342,8 +343,8 @@ class PartitionLogTest {
       test.restart();
       LogView old = test.log.view();
       assertTrue(test.log.applyRetention(TestLog.NOW) > 2);
-      // Renamed: a file that is open can still be read to its end, one that is not may not be made
-      // anew under the old name.
+      // The segment was renamed for deletion. An open file stays readable, and a closed one must
+      // not be recreated under its old name.
       LogRead renamed = old.read(5, 100, Isolation.LOG_END, true);
       LogSlice slice = renamed.slice();
       if (slice == null) {
@@ -364,7 +365,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void listsSegmentsByWhenTheyWereWritten() throws Exception {
+  void listsSegmentOffsetsByModificationTime() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "1000")) {
       for (int i = 0; i < 3; i++) {
         test.appendValues(1, "x".repeat(700));
@@ -388,7 +389,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void listsNoSegmentBeyondWhatConsumersMaySee() throws Exception {
+  void capsListedSegmentOffsetsAtHighWatermark() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "1000")) {
       test.appendValues(1, "a");
       test.append(TestLog.batch(1, "b"));
@@ -401,7 +402,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void retentionBySizeKeepsAtLeastThatMuch() throws Exception {
+  void sizeRetentionKeepsAtLeastRetentionBytes() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "1000", "retention.bytes", "3000")) {
       for (int i = 0; i < 40; i++) {
         test.appendValues(TestLog.NOW, "x".repeat(100));
@@ -413,7 +414,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void compactedLogsAreNotDeletedByAgeOrSize() throws Exception {
+  void compactedLogIgnoresTimeAndSizeRetention() throws Exception {
     try (TestLog test =
         TestLog.create(
             root,
@@ -437,7 +438,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void retentionStaysBelowTheHighWatermark() throws Exception {
+  void retentionDeletesOnlyBelowHighWatermark() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "1000", "retention.ms", "1")) {
       for (int i = 0; i < 40; i++) {
         ByteBuf batch = TestLog.batch(1, "x".repeat(100));
@@ -452,7 +453,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void aFollowerKeepsOffsetsAndEpochsAndCutsThePartialBatch() throws Exception {
+  void followerKeepsOffsetsAndEpochsAndIgnoresPartialBatch() throws Exception {
     try (TestLog leader = TestLog.create(root.resolve("a"), "segment.bytes", "700");
         TestLog follower = TestLog.create(root.resolve("b"), "segment.bytes", "500")) {
       for (int i = 0; i < 20; i++) {
@@ -480,7 +481,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void aFollowerBeginsWithinTheBatchThatItsLeaderBeginsIn() throws Exception {
+  void emptyFollowerAcceptsBatchSpanningLeaderLogStartOffset() throws Exception {
     try (TestLog leader = TestLog.create(root.resolve("a"));
         TestLog follower = TestLog.create(root.resolve("b"))) {
       leader.appendValues(TestLog.NOW, "a", "b", "c");
@@ -498,15 +499,18 @@ class PartitionLogTest {
       assertEquals(List.of("4:e", "5:f"), follower.readAll());
 
       AppendResult again = follower.log.append(fetched, -1, TestLog.NOW, AppendOrigin.REPLICATION);
-      assertEquals(ErrorCode.CORRUPT_MESSAGE, again.error(), "only where there are no records");
+      assertEquals(
+          ErrorCode.CORRUPT_MESSAGE,
+          again.error(),
+          "only an empty log accepts a batch that starts below its end offset");
     }
   }
 
   @Test
-  void aNewLeaderKnowsWhenEarlierOnesMayHaveShownMore() throws Exception {
+  void newLeaderDetectsHighWatermarkBehindEpochStart() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.batch(TestLog.NOW, "a", "b"), 1);
-      test.log.updateHighWatermark(1); // as a follower that had not heard of the last one yet
+      test.log.updateHighWatermark(1); // a follower's high watermark lags the leader's
       test.log.becomeLeader(2);
       assertTrue(test.log.view().isBehindEarlierLeaders());
       test.log.updateHighWatermark(2);
@@ -515,7 +519,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void endsBeforeABatchThatIsCutThrough() throws Exception {
+  void truncationInsideBatchRemovesWholeBatch() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "a");
       test.appendValues(TestLog.NOW, "b", "c", "d");
@@ -525,7 +529,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void truncatesAndGoesOn() throws Exception {
+  void appendsContinueAfterTruncation() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "500", "index.interval.bytes", "50")) {
       for (int i = 0; i < 40; i++) {
@@ -549,7 +553,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void closedIndexFilesAreTrimmedAndComplete() throws Exception {
+  void indexFilesAreTrimmedAndCompleteAfterClose() throws Exception {
     try (TestLog test =
         TestLog.create(root, "segment.bytes", "2000", "index.interval.bytes", "100")) {
       for (int i = 0; i < 60; i++) {

@@ -20,10 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Single moments at which the power must not be cut in vain; {@link CrashPointsTest} has all the
- * others.
- */
+/** Tests power losses at specific critical points. {@link CrashPointsTest} covers random ones. */
 class PowerCutTest {
   private final Path root;
   private FaultyDisk disk;
@@ -38,7 +35,7 @@ class PowerCutTest {
   }
 
   @Test
-  void whatWasCutOffDoesNotComeBackBesideTheNextSegment() throws Exception {
+  void truncatedRecordsDoNotReappearAfterRollAndPowerLoss() throws Exception {
     try (TestLog test = TestLog.create(disk.root())) {
       test.appendValues(TestLog.NOW, "kept");
       test.appendValues(TestLog.NOW, "cut off");
@@ -54,7 +51,7 @@ class PowerCutTest {
   }
 
   @Test
-  void anAbortedTransactionIsRememberedOnceTheLogIsForced() throws Exception {
+  void flushedTransactionIndexSurvivesPowerLoss() throws Exception {
     try (TestLog test = TestLog.create(disk.root())) {
       abortTransaction(test);
     }
@@ -62,9 +59,9 @@ class PowerCutTest {
     assertTrue(Files.exists(afterPowerCut().resolve(file)));
   }
 
-  /** The indexes of a segment are lost, and the recovery that makes them anew is cut short. */
+  /** A segment's index is missing, and the power fails while recovery rebuilds it. */
   @Test
-  void anAbortedTransactionIsRememberedAtEveryMomentOfARecovery() throws Exception {
+  void abortedTransactionSurvivesPowerLossDuringIndexRebuild() throws Exception {
     LogRecovery.Checkpoints behind = new LogRecovery.Checkpoints(false, true, 3, 0, 3, -1);
     try (TestLog test = TestLog.create(disk.root())) {
       abortTransaction(test);
@@ -86,7 +83,7 @@ class PowerCutTest {
           LogView view = after.log.view();
           LogSlice slice = view.read(0, 1 << 20, Isolation.COMMITTED, true).slice();
           assertNotNull(slice);
-          assertEquals(1, view.abortedTxns(0, slice).size(), "moment " + moment);
+          assertEquals(1, view.abortedTxns(0, slice).size(), "crash point " + moment);
           slice.release();
         }
       }
@@ -107,7 +104,7 @@ class PowerCutTest {
     test.log.flush();
   }
 
-  /** What is left of the disk: what was forced, and nothing else. */
+  /** Returns a directory with only the fsynced data. */
   private Path afterPowerCut() throws IOException {
     CrashReplay replay = new CrashReplay(disk.journal());
     replay.advanceTo(replay.end());

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Idempotence and transactions, as one partition sees them (KIP-98). */
+/** Tests idempotence and transactions on a single partition (KIP-98). */
 class ProducerStateTest {
   private final Path root;
 
@@ -25,7 +25,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void aBatchSentAgainIsNotAppendedAgain() throws Exception {
+  void duplicateBatchIsNotAppendedTwice() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int i = 0; i < 7; i++) {
         assertEquals(
@@ -41,7 +41,7 @@ class ProducerStateTest {
         test.crash();
       }
       assertEquals(14, test.log.logEndOffset());
-      // Five batches are remembered, not six.
+      // Only the last five batches are checked for duplicates.
       assertTrue(test.append(TestLog.produced(9, 0, 4, false, "a2", "b2")).duplicate());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -50,9 +50,9 @@ class ProducerStateTest {
   }
 
   @Test
-  void sequencesAreWithoutGapsAndEpochsOnlyGrow() throws Exception {
+  void rejectsSequenceGapsAndOlderEpochs() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      // KIP-360: what nothing is known of may begin anywhere.
+      // KIP-360: an unknown producer may start at any sequence number.
       assertTrue(test.append(TestLog.produced(9, 3, 100, false, "a", "b")).isAppended());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -70,7 +70,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void sequencesWrap() throws Exception {
+  void sequenceNumbersWrapAround() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       assertTrue(
           test.append(TestLog.produced(9, 0, Integer.MAX_VALUE - 1, false, "a", "b", "c", "d"))
@@ -85,7 +85,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void idleProducersAreForgottenUnlessATransactionIsOpen() throws Exception {
+  void expiresIdleProducersWithoutOpenTransaction() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(1, 0, 0, false, "a"));
       test.append(TestLog.produced(2, 0, 0, true, "b"));
@@ -99,7 +99,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void committedReadersWaitForTheFirstOpenTransaction() throws Exception {
+  void lastStableOffsetStopsAtFirstOpenTransaction() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(-1, -1, -1, false, "plain"));
       test.append(TestLog.produced(1, 0, 0, true, "one"));
@@ -129,7 +129,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void aTransactionIsStableOnlyOnceItsMarkerIsReplicated() throws Exception {
+  void lastStableOffsetAdvancesOnlyAfterMarkerIsReplicated() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(1, 0, 0, true, "one"));
       ByteBuf marker = marker(1, ControlRecord.Type.COMMIT, 0);
@@ -142,7 +142,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void anOlderCoordinatorIsFenced() throws Exception {
+  void fencesMarkerWithOlderCoordinatorEpoch() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(1, 0, 0, true, "one"));
       end(test, 1, ControlRecord.Type.COMMIT, 5);
@@ -154,21 +154,26 @@ class ProducerStateTest {
     }
   }
 
-  /** KIP-1228: it was sent twice, and the first has been on its way for long. */
+  /** KIP-1228: the marker was sent twice, and one copy was delayed. */
   @Test
-  void aMarkerThatComesLateDoesNotEndTheNextTransaction() throws Exception {
+  void lateMarkerDoesNotEndNextTransaction() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.produced(1, 0, 0, true, "one"));
       assertEquals(ErrorCode.NONE, raise(test));
-      assertEquals(ErrorCode.NONE, raise(test), "again, with nothing open");
+      assertEquals(
+          ErrorCode.NONE,
+          raise(test),
+          "a duplicate marker is accepted while no transaction is open");
       test.append(TestLog.produced(1, 1, 0, true, "two"));
       assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, raise(test));
       test.log.updateHighWatermark(test.log.logEndOffset());
-      assertEquals(3, test.log.view().lastStableOffset(), "it is still open");
+      assertEquals(3, test.log.view().lastStableOffset(), "the second transaction is still open");
     }
   }
 
-  /** The end of the transaction of epoch 0, after which the producer has epoch 1. */
+  /**
+   * Appends the commit marker for the transaction of epoch 0, which bumps the producer epoch to 1.
+   */
   private static ErrorCode raise(TestLog test) {
     ByteBuf marker = marker(1, (short) 1, ControlRecord.Type.COMMIT, 0);
     ErrorCode error =
@@ -178,7 +183,7 @@ class ProducerStateTest {
   }
 
   @Test
-  void aDamagedSnapshotIsPassedOverAndReplayed() throws Exception {
+  void rebuildsProducerStateFromLogIfSnapshotIsCorrupt() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "300")) {
       for (int i = 0; i < 10; i++) {
         test.append(TestLog.produced(9, 0, i, false, "v" + i));

@@ -82,7 +82,8 @@ class RecordBatchFuzzTest implements FuzzTarget {
 
   @Override
   public long allocationLimitBytes(int inputBytes) {
-    // LZ4 blocks are up to 4 MiB, whatever they hold, and each pass over the batch takes one.
+    // An LZ4 block buffer takes up to 4 MiB regardless of content, and each pass over the batch
+    // allocates one.
     return (96L << 20) + 4096L * inputBytes;
   }
 

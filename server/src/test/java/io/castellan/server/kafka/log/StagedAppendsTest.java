@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Appends that are taken one by one and written together. */
+/** Tests appends that are staged individually and written together. */
 class StagedAppendsTest {
   private final Path root;
 
@@ -22,7 +22,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void nobodyReadsThemBeforeTheyAreInTheFile() throws Exception {
+  void stagedAppendsAreInvisibleUntilCommit() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "a");
       LogView before = test.log.view();
@@ -39,9 +39,9 @@ class StagedAppendsTest {
     }
   }
 
-  /** A segment is closed, and its forcing waits for its turn, when the log is cut back into it. */
+  /** The log is truncated into a closed segment while a flush task for that segment is pending. */
   @Test
-  void theyAreWrittenByNobodyElse() throws Exception {
+  void flushTaskDoesNotWriteStagedAppends() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "a");
       test.appendValues(1, "b");
@@ -58,7 +58,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void theLargestTimestampIsFoundWhileALargerOneWaits() throws Exception {
+  void maxTimestampLookupIgnoresStagedAppends() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "a");
       stage(test, TestLog.batch(2, "b"));
@@ -73,7 +73,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void whatIsNotCommittedIsGoneWithTheProcessAndNothingElse() throws Exception {
+  void crashLosesOnlyUncommittedAppends() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(1, "a");
       stage(test, TestLog.batch(1, "b"));
@@ -85,7 +85,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void aProducersNextBatchFollowsTheOneThatIsStaged() throws Exception {
+  void sequenceCheckIncludesStagedBatches() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       assertEquals(0, stage(test, TestLog.produced(9, 0, 0, false, "a")).firstOffset());
       assertEquals(1, stage(test, TestLog.produced(9, 0, 1, false, "b")).firstOffset());
@@ -102,7 +102,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void aRollBetweenThemLosesNone() throws Exception {
+  void rollBetweenStagedAppendsLosesNoRecords() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "200")) {
       for (int i = 0; i < 9; i++) {
         assertEquals(i, stage(test, TestLog.batch(1, "v" + i)).firstOffset());
@@ -117,7 +117,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void whateverElseChangesTheLogComesAfterThem() throws Exception {
+  void truncateFlushAndCloseCommitStagedAppendsFirst() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       stage(test, TestLog.batch(1, "a", "b"));
       stage(test, TestLog.batch(1, "c"));
@@ -134,7 +134,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void areForcedTogetherWhereTheTopicDemandsIt() throws Exception {
+  void commitFlushesStagedAppendsTogetherWithFlushMessages() throws Exception {
     try (TestLog test = TestLog.create(root, "flush.messages", "1")) {
       stage(test, TestLog.batch(1, "a"));
       stage(test, TestLog.batch(1, "b"));
@@ -145,7 +145,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void oneThatIsWrittenAnewIsHeldUntilTheCommit() throws Exception {
+  void recompressedBatchIsRetainedUntilCommit() throws Exception {
     try (TestLog test = TestLog.create(root, "compression.type", "gzip")) {
       stage(test, TestLog.batch(Compression.LZ4, 1, "a", "b"));
       stage(test, TestLog.batch(Compression.NONE, 1, "c"));
@@ -156,7 +156,7 @@ class StagedAppendsTest {
   }
 
   @Test
-  void releaseTheirBuffersWhetherTheyAreWrittenOrAbandoned() throws Exception {
+  void releasesStagedBuffersOnCommitOrClose() throws Exception {
     ByteBuf written = TestLog.batch(1, "a");
     ByteBuf abandoned = TestLog.batch(1, "b");
     try (TestLog test = TestLog.create(root)) {

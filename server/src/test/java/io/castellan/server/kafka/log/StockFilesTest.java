@@ -25,7 +25,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of stock brokers, read; and ours, read by the stock classes. */
+/**
+ * Tests that Castellan reads Apache Kafka's log files, and that Apache Kafka's classes read
+ * Castellan's.
+ */
 class StockFilesTest {
   private static final String FIRST = "00000000000000000000";
 
@@ -36,8 +39,8 @@ class StockFilesTest {
   }
 
   @Test
-  void aSnapshotOfABrokerIsReadAndWrittenAlike() throws Exception {
-    // Written by a 3.4.1 broker.
+  void roundTripsApacheProducerSnapshot() throws Exception {
+    // Written by an Apache Kafka 3.4.1 broker.
     byte[] bytes =
         HexFormat.of()
             .parseHex(
@@ -61,9 +64,9 @@ class StockFilesTest {
         HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(Files.readAllBytes(again)));
   }
 
-  /** As a stock broker leaves it, which makes the file of leader epochs before it knows any. */
+  /** Apache Kafka creates the leader epoch checkpoint empty, before it has any epoch. */
   @Test
-  void aLogThatItsStockFollowerNeverWroteToIsOpened() throws Exception {
+  void opensEmptyLogCreatedByApacheFollower() throws Exception {
     Path directory = Files.createDirectories(root.resolve(TestLog.PARTITION.toString()));
     for (String file : List.of(FIRST + ".log", FIRST + ".index", LeaderEpochs.FILE)) {
       Files.createFile(directory.resolve(file));
@@ -77,7 +80,7 @@ class StockFilesTest {
   }
 
   @Test
-  void segmentsWithEveryCodecAndMessageSetsOfOldMagicAreOpened() throws Exception {
+  void opensSegmentWithAllCodecsAndMessageFormats() throws Exception {
     ByteArrayOutputStream segment = new ByteArrayOutputStream();
     long offset = 0;
     List<Long> lastOffsets = new ArrayList<>();
@@ -113,7 +116,7 @@ class StockFilesTest {
         assertEquals(
             lastOffsets.stream().filter(last -> last >= wanted).findFirst().orElseThrow(), found);
       }
-      // The first of magic 1: magic 0 has no timestamps.
+      // Expect the first record of magic 1, because magic 0 has no timestamps.
       FoundOffset byTime = test.log.view().offsetForTimestamp(1);
       assertNotNull(byTime);
       assertEquals(TestLog.NOW + 12, byTime.timestamp());
@@ -126,7 +129,7 @@ class StockFilesTest {
   }
 
   @Test
-  void ourSegmentsAreReadByTheStockClasses() throws Exception {
+  void apacheClassesReadCastellanSegments() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       int count = 0;
       for (io.castellan.kafka.protocol.record.Compression codec :
@@ -154,7 +157,7 @@ class StockFilesTest {
   }
 
   @Test
-  void whatStockWritesIsAppendedByteForByteButForOffsetAndEpoch() throws Exception {
+  void storesApacheBatchUnchangedExceptForOffsetAndEpoch() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (CompressionType type : CompressionType.values()) {
         MemoryRecords records =

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A log in a directory of its own, with a clock that stands still. */
+/** A test fixture for a log in its own directory, with a fixed clock. */
 final class TestLog implements AutoCloseable {
   static final TopicPartition PARTITION = new TopicPartition("topic", 0);
   static final long NOW = 1_700_000_000_000L;
@@ -43,7 +43,7 @@ final class TestLog implements AutoCloseable {
     return new TestLog(directory, config(overrides), LogRecovery.Checkpoints.NONE);
   }
 
-  /** Opens the log that a crash has left in a directory. */
+  /** Recovers the log in a directory left by a crash. */
   static TestLog recover(Path root, LogRecovery.Checkpoints checkpoints) {
     return new TestLog(root.resolve(PARTITION.toString()), config(), checkpoints);
   }
@@ -65,12 +65,15 @@ final class TestLog implements AutoCloseable {
         () -> {});
   }
 
-  /** The process dies: nothing more is written, and all files are as they are. */
+  /** Simulates a process crash and reopens the log. Nothing more is written to the files. */
   void crash() {
     crash(false);
   }
 
-  /** The machine goes down: what has been taken from the files is what no disk had got. */
+  /**
+   * Simulates a host crash and reopens the log. The test itself removes the data that counts as
+   * unflushed.
+   */
   void losePower() {
     crash(true);
   }
@@ -82,7 +85,7 @@ final class TestLog implements AutoCloseable {
     log = open(new LogRecovery.Checkpoints(false, cutShort, recoveryPoint, 0, highWatermark, -1));
   }
 
-  /** The process ends in an orderly way, and another one opens the log. */
+  /** Closes the log cleanly and reopens it. */
   void restart() {
     log.close();
     log =
@@ -105,10 +108,10 @@ final class TestLog implements AutoCloseable {
     }
   }
 
-  /** Appends a batch of records and expects that to succeed. */
+  /** Appends one batch, asserts success and returns its first offset. */
   long appendValues(long timestamp, String... values) {
     AppendResult result = append(batch(timestamp, values));
-    assertEquals(ErrorCode.NONE, result.error(), () -> "refused: " + result.message());
+    assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
     return result.firstOffset();
   }
 
@@ -142,7 +145,7 @@ final class TestLog implements AutoCloseable {
     return buf;
   }
 
-  /** Everything from an offset on, as {@code offset:value}. */
+  /** Returns all records from an offset on, as {@code offset:value}. */
   List<String> read(long offset, Isolation isolation) {
     List<String> found = new ArrayList<>();
     long at = offset;
@@ -198,7 +201,7 @@ final class TestLog implements AutoCloseable {
     } catch (InvalidRecordException e) {
       throw new AssertionError(e);
     }
-    assertEquals(true, next > from, "a read makes progress");
+    assertEquals(true, next > from, "each read must advance the offset");
     return next;
   }
 

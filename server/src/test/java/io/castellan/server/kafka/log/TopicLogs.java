@@ -5,14 +5,14 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import java.util.Map;
 
-/** Settings of logs for tests, on a broker that has none of its own. */
+/** Creates log configs for tests, using the default broker config. */
 public final class TopicLogs {
-  /** Of a topic without any. */
+  /** The config of a topic with no overrides. */
   public static final LogConfig DEFAULTS = with(Map.of());
 
   private TopicLogs() {}
 
-  /** Of a topic with these. */
+  /** Returns the config of a topic with these overrides. */
   public static LogConfig with(Map<String, String> topic) {
     return LogConfig.of(TopicConfig.of(topic, Settings.of(ConfigTable.broker(), Map.of())));
   }

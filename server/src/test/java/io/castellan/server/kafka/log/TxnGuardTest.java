@@ -14,14 +14,17 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Batches that would begin a transaction wait for the coordinator's word (KIP-890). */
+/**
+ * Tests that a batch that starts a transaction must be verified with the transaction coordinator
+ * (KIP-890).
+ */
 class TxnGuardTest {
   private static final long PRODUCER = 7;
 
   @TempDir Path root;
 
   @Test
-  void aTransactionBeginsOnlyWithAGuardThatWasKept() throws Exception {
+  void transactionStartsOnlyAfterVerification() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard first = new TxnGuard();
       assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 0, first));
@@ -29,12 +32,12 @@ class TxnGuardTest {
       assertEquals(ErrorCode.NONE, append(test, 0, first));
       TxnGuard second = new TxnGuard();
       assertEquals(ErrorCode.NONE, append(test, 1, second));
-      assertFalse(second.isRaised(), "asked in the middle of a transaction");
+      assertFalse(second.isRaised(), "a batch in an open transaction needs no verification");
     }
   }
 
   @Test
-  void aBatchThatItsTransactionsMarkerHasOvertakenIsRefused() throws Exception {
+  void rejectsBatchWhoseTransactionEndedDuringVerification() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard late = new TxnGuard();
       append(test, 0, late);
@@ -46,9 +49,11 @@ class TxnGuardTest {
     }
   }
 
-  /** A producer may go on as soon as its end is decided, before the partitions have heard of it. */
+  /**
+   * A producer may start its next transaction before the markers of the previous one are written.
+   */
   @Test
-  void theNextTransactionOutlivesTheMarkerOfTheOneBefore() throws Exception {
+  void epochBumpMarkerKeepsNextTransactionsVerification() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard first = new TxnGuard();
       append(test, 0, first);
@@ -61,7 +66,7 @@ class TxnGuardTest {
   }
 
   @Test
-  void aLateBatchOfAnOlderEpochDoesNotTakeThePlaceOfTheNextTransaction() throws Exception {
+  void olderEpochBatchDoesNotReplacePendingVerification() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard next = new TxnGuard();
       assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 1, 0, next));
@@ -71,7 +76,7 @@ class TxnGuardTest {
   }
 
   @Test
-  void aSecondBatchDoesNotComeBeforeTheFirst() throws Exception {
+  void rejectsSecondBatchVerifiedBeforeFirst() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard first = new TxnGuard();
       TxnGuard second = new TxnGuard();
@@ -83,9 +88,9 @@ class TxnGuardTest {
     }
   }
 
-  /** In the first transaction of a producer, and in a later one, whose sequence goes on. */
+  /** Covers a producer's first transaction and a later one that continues its sequence. */
   @Test
-  void batchesUnderWayTogetherComeInTheirOrder() throws Exception {
+  void inFlightBatchesAreAppendedInSequenceOrder() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (int next = 0; next < 6; next += 3) {
         TxnGuard first = new TxnGuard();
@@ -95,19 +100,19 @@ class TxnGuardTest {
         append(test, next + 1, second);
         assertEquals(ErrorCode.NONE, append(test, next, first));
         append(test, next + 2, third);
-        assertTrue(third.isRaised(), "to come again, behind the second");
+        assertTrue(third.isRaised(), "the third batch must be retried after the second");
         assertEquals(ErrorCode.NONE, append(test, next + 1, second));
         assertEquals(ErrorCode.NONE, append(test, next + 2, third));
         TxnGuard last = new TxnGuard();
         assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, append(test, next + 4, last));
-        assertFalse(last.isRaised(), "there is none that it could wait for");
+        assertFalse(last.isRaised(), "no earlier batch awaits verification");
         end(test);
       }
     }
   }
 
   @Test
-  void aGuardIsWorthNothingUnderAnotherLeadership() throws Exception {
+  void leaderChangeInvalidatesGuard() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       TxnGuard guard = new TxnGuard();
       append(test, 0, guard);

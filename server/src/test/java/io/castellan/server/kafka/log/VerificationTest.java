@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A volume loses unflushed pages before the recovery mark, while the machine keeps running. */
+/** Tests a volume that loses unflushed pages below the recovery mark without a reboot. */
 class VerificationTest {
   private static final int BATCH_BYTES = 72;
 
@@ -32,10 +32,12 @@ class VerificationTest {
   private final List<Long> losses = new ArrayList<>();
 
   @Test
-  void aReaderThatComesBeforeTheBackgroundCheckGetsNoDamagedBatch() throws Exception {
+  void readBeforeBackgroundCheckNeverReturnsCorruptBatch() throws Exception {
     try (TestLog test = killedWith(2)) {
       LogView view = test.log.view();
-      assertNull(view.read(0, 1 << 20, Isolation.LOG_END, true, false), "not on an event loop");
+      assertNull(
+          view.read(0, 1 << 20, Isolation.LOG_END, true, false),
+          "a non-blocking read must not verify batches");
       LogSlice before = requireNonNull(view.read(0, 1 << 20, Isolation.LOG_END, true).slice());
       assertEquals(2 * BATCH_BYTES, TestLog.bytes(before).length);
       assertThrows(StorageException.class, () -> view.read(2, 1 << 20, Isolation.LOG_END, true));
@@ -46,11 +48,14 @@ class VerificationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 4})
-  void theBackgroundCheckRemovesTheBatchAndKeepsLaterWrites(int damaged) throws Exception {
+  void backgroundCheckRemovesCorruptBatchAndKeepsLaterWrites(int damaged) throws Exception {
     try (TestLog test = killedWith(damaged)) {
       assertEquals(5, test.appendValues(TestLog.NOW, "f"));
       test.log.flush();
-      assertEquals(0, test.log.positions().recoveryPoint(), "the next start has to check again");
+      assertEquals(
+          0,
+          test.log.positions().recoveryPoint(),
+          "the recovery point must not pass unverified batches");
       requireNonNull(test.log.pendingVerification()).advance();
       test.log.repair();
       assertEquals(List.of((long) damaged), losses);
@@ -64,9 +69,9 @@ class VerificationTest {
     }
   }
 
-  /** The checksum does not cover the base offset. */
+  /** The CRC does not cover the base offset. */
   @Test
-  void aBatchWithAGarbageOffsetDoesNotCostTheBatchesAfterIt() throws Exception {
+  void corruptBaseOffsetLosesOnlyThatBatch() throws Exception {
     try (TestLog test = killedWith(-1)) {
       try (FileChannel file =
           FileChannel.open(
@@ -81,7 +86,7 @@ class VerificationTest {
   }
 
   @Test
-  void anIntactLogIsCheckedOnce() throws Exception {
+  void intactLogIsVerifiedOnce() throws Exception {
     try (TestLog test = killedWith(-1)) {
       requireNonNull(test.log.pendingVerification()).advance();
       assertNull(test.log.pendingVerification());
@@ -92,7 +97,7 @@ class VerificationTest {
   }
 
   @Test
-  void withoutABootIdNoTwoProcessesShareOne() throws Exception {
+  void generatesUniqueBootIdIfSystemHasNone() throws Exception {
     Path bootId = root.resolve("boot_id");
     assertNotEquals(MachineStart.read(bootId), MachineStart.read(bootId));
     Files.writeString(bootId, "abc\n");
@@ -100,7 +105,7 @@ class VerificationTest {
   }
 
   @Test
-  void readsAMarkOfRelease0ef48f01() throws Exception {
+  void readsRecoveryMarkFromFirstRelease() throws Exception {
     Files.write(
         root.resolve(RecoveryMark.FILE),
         HexFormat.of()
@@ -116,7 +121,10 @@ class VerificationTest {
     assertNull(RecoveryMark.read(root, "another boot"));
   }
 
-  /** Five batches before the mark; the records of one are zeros, unless its number is negative. */
+  /**
+   * Writes five batches and a recovery mark, zeroes the records of one batch unless its index is
+   * negative, and crashes.
+   */
   private TestLog killedWith(int damaged) throws IOException {
     TestLog test = TestLog.create(root);
     for (String value : List.of("a", "b", "c", "d", "e")) {

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What answers to old consumers hold while nobody reads them. */
+/** Tests the memory held by down-converted responses that the consumer is not reading. */
 class WaitingConversionsTest {
   @TempDir Path root;
 
   private final List<ConvertedSlice> waiting = new ArrayList<>();
 
   @Test
-  void noExpandedRecordIsKept() throws Exception {
+  void doesNotRetainDecompressedRecords() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.batch(Compression.LZ4, TestLog.NOW, "0".repeat(8 << 20)));
       long before = liveHeapBytes();
@@ -43,7 +43,7 @@ class WaitingConversionsTest {
 
   @ParameterizedTest
   @CsvSource({"100", "500000", "900000", "2000000"})
-  void whatThereIsNoRoomForIsConvertedAgainToTheSameBytes(int maxBytes) throws Exception {
+  void chunkOverBudgetIsReconvertedToSameBytes(int maxBytes) throws Exception {
     try (TestLog test = TestLog.create(root)) {
       for (String letter : List.of("a", "b", "c")) {
         test.appendValues(TestLog.NOW, letter.repeat(400_000));

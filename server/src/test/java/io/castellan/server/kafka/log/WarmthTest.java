@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What is believed to be in memory. */
+/** Tests the estimate of which parts of a segment are in the page cache. */
 class WarmthTest {
   private static final int MIB = 1 << 20;
   private static final int FILE_BYTES = 1024 * MIB;
@@ -29,7 +29,7 @@ class WarmthTest {
   }
 
   @Test
-  void whatLiesBetweenTwoFindingsIsBelievedToBeThere() throws IOException {
+  void rangeUpToLookaheadCountsAsCached() throws IOException {
     assertFalse(has(0));
     find(0);
     assertTrue(has(0) && has(4));
@@ -37,7 +37,7 @@ class WarmthTest {
   }
 
   @Test
-  void aFindingIsNotBelievedForEver() throws IOException {
+  void cachedRangeExpires() throws IOException {
     find(0);
     clock.advanceMs(BELIEVED_MS - 1);
     assertTrue(has(0) && warmth.isBeingRead());
@@ -46,12 +46,12 @@ class WarmthTest {
   }
 
   @Test
-  void whatTheSystemHasReadAheadSaysNothingOfTheRest() throws IOException {
+  void kernelReadaheadDoesNotMakeColdFileCountAsCached() throws IOException {
     assertEquals(List.of(5L * MIB - 1, 9L * MIB - 1), seeksOfColdReader(8, FILE_BYTES));
   }
 
   @Test
-  void norDoesWhatLiesBeyondTheFilesEnd() throws IOException {
+  void lookaheadProbeStaysWithinFile() throws IOException {
     assertEquals(List.of(4L * MIB - 1), seeksOfColdReader(3, 4 * MIB));
   }
 
@@ -67,14 +67,15 @@ class WarmthTest {
             }
             return !missing;
           };
-      assertFalse(warmth.bring(at, MIB, fileBytes, trial), "at " + at);
-      assertFalse(warmth.has(at + MIB, MIB, fileBytes) || warmth.isBeingRead(), "after " + at);
+      assertFalse(warmth.bring(at, MIB, fileBytes, trial), "at position " + at);
+      assertFalse(
+          warmth.has(at + MIB, MIB, fileBytes) || warmth.isBeingRead(), "after position " + at);
     }
     return seeks;
   }
 
   @Test
-  void readersFarApartDoNotForgetEachOthersFindings() throws IOException {
+  void keepsSeparateCachedRangeForEachDistantReader() throws IOException {
     for (int reader = 0; reader < 8; reader++) {
       find(reader * 100);
     }
@@ -84,7 +85,7 @@ class WarmthTest {
   }
 
   @Test
-  void aReaderThatGoesOnTakesNobodysPlace() throws IOException {
+  void sequentialReaderReplacesOnlyItsOwnRange() throws IOException {
     find(1000);
     for (int mib = 0; mib < 50; mib++) {
       find(mib);
@@ -94,7 +95,7 @@ class WarmthTest {
   }
 
   @Test
-  void theReaderThatHasNotBeenHereForLongestIsForgotten() throws IOException {
+  void evictsLeastRecentlyProbedRange() throws IOException {
     for (int reader = 0; reader < 9; reader++) {
       find(reader * 100);
     }
@@ -103,7 +104,7 @@ class WarmthTest {
   }
 
   @Test
-  void ofAQuietLogOnlyTheLatestAppendsAreThere() {
+  void idleLogCountsOnlyLatestAppendsAsCached() {
     warmth.onAppend(0, 0);
     assertTrue(warmth.has(0, 100, 100));
     clock.advanceMs(BELIEVED_MS);
@@ -116,17 +117,18 @@ class WarmthTest {
   }
 
   @Test
-  void aTrickleKeepsTheLastSecondsThereAndNotAllBefore() {
+  void slowAppendsCountOnlyRecentSecondsAsCached() {
     for (int second = 0; second < 300; second++) {
       warmth.onAppend(second, second);
-      assertTrue(warmth.isJustWritten(Math.max(0, second - 10), second + 1), "at " + second);
-      assertFalse(second >= 60 && warmth.isJustWritten(second - 60, second + 1), "at " + second);
+      assertTrue(warmth.isJustWritten(Math.max(0, second - 10), second + 1), "at second " + second);
+      assertFalse(
+          second >= 60 && warmth.isJustWritten(second - 60, second + 1), "at second " + second);
       clock.advanceMs(1000);
     }
   }
 
   @Test
-  void whatIsWrittenAfterACutIsThere() {
+  void appendAfterTruncationCountsAsCached() {
     warmth.onAppend(1000, 10);
     warmth.onAppend(500, 5);
     assertTrue(warmth.isJustWritten(500, 600));

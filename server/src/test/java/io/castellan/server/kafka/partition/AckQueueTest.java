@@ -16,7 +16,7 @@ class AckQueueTest {
   private final List<String> answers = new ArrayList<>();
 
   @Test
-  void answersAnAppendWhenTheHighWatermarkPassesItsLastRecord() {
+  void completesAppendWhenHighWatermarkPassesIt() {
     await("a", 10, 1000);
     await("b", 20, 1000);
 
@@ -30,7 +30,7 @@ class AckQueueTest {
   }
 
   @Test
-  void answersAnAppendThatWaitedTooLongOnceOnly() {
+  void timesOutAppendExactlyOnce() {
     await("slow", 10, 500);
     await("patient", 20, 2000);
 
@@ -48,7 +48,7 @@ class AckQueueTest {
   }
 
   @Test
-  void failsEverybodyWhenTheLeaderIsNoLongerOne() {
+  void failsAllAppendsOnLossOfLeadership() {
     await("a", 10, 1000);
     await("b", 20, 1000);
 

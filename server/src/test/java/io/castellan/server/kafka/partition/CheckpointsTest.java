@@ -28,7 +28,7 @@ class CheckpointsTest {
     return new RunningPartitions(List.of(directories), Map.of());
   }
 
-  /** Leaves a log that begins at 3 and says so in its directory's checkpoint. */
+  /** Creates a log whose checkpointed log start offset is 3. */
   private void leaveLogThatBeginsLater(Path directory) throws IOException {
     try (RunningPartitions broker = start(directory)) {
       broker.lead(ONE, 1);
@@ -47,7 +47,7 @@ class CheckpointsTest {
   }
 
   @Test
-  void aKillTakesNothingFromATopicThatWasMadeAgain() throws Exception {
+  void recreatedTopicLosesNoRecordsAfterCrash() throws Exception {
     leaveLogThatBeginsLater(root);
     for (List<String> values : List.of(List.of("1"), List.of("1", "2", "3", "4", "5"))) {
       RunningPartitions broker = start(root);
@@ -67,14 +67,14 @@ class CheckpointsTest {
     }
   }
 
-  /** As a kill leaves it that comes between a log's end and the next writing of the checkpoints. */
+  /** Simulates a crash between the deletion of a log and the next checkpoint write. */
   private void leaveCheckpointsOfALogThatIsGone() throws IOException {
     leaveLogThatBeginsLater(root);
     Files.move(root.resolve("one-0"), root.resolve("one-0." + "0".repeat(32) + "-delete"));
   }
 
   @Test
-  void aLogThatIsGoneIsForgottenBeforeItsNameIsAnothers() throws Exception {
+  void startupRemovesCheckpointEntriesOfDeletedLog() throws Exception {
     leaveCheckpointsOfALogThatIsGone();
     try (RunningPartitions broker = start(root)) {
       for (String checkpoint : List.of("log-start", "recovery-point", "replication")) {
@@ -86,7 +86,7 @@ class CheckpointsTest {
   }
 
   @Test
-  void aLogThatIsGoneIsForgottenOnceThereIsRoom() throws Exception {
+  void removesStaleCheckpointEntriesOnceDiskHasSpace() throws Exception {
     leaveCheckpointsOfALogThatIsGone();
     FaultyDisk disk = FaultyDisk.over(root);
     disk.failWhen(FileOperation.of(Kind.WRITE, "checkpoint.tmp"), FaultyDisk.NO_SPACE);
@@ -98,9 +98,12 @@ class CheckpointsTest {
     }
   }
 
-  /** Its controller has more to say, and room may come only with the end of the log's files. */
+  /**
+   * The controller's other requests must not wait, and space may be freed only when the log's files
+   * are removed.
+   */
   @Test
-  void aFullDiskHoldsUpNoDeletionButTheNextLogOfThatName() throws Exception {
+  void fullDiskAllowsDeletionButDelaysRecreation() throws Exception {
     leaveLogThatBeginsLater(root);
     FaultyDisk disk = FaultyDisk.over(root);
     try (RunningPartitions broker = start(disk.root())) {
@@ -110,7 +113,7 @@ class CheckpointsTest {
           ErrorCode.NONE,
           RunningPartitions.await(broker.partitions.stopReplica(ONE, DELETED, true)));
       assertTrue(names(root, "log-start-offset-checkpoint", "one 0 3"));
-      // A kill would have the first records of this one taken for those that were deleted.
+      // After a crash, the stale log start offset would delete the new log's first records.
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 1));
       disk.heal();
       RunningPartitions.await(() -> broker.partitions.table().find(ONE) != null);
@@ -122,7 +125,7 @@ class CheckpointsTest {
   }
 
   @Test
-  void manyPartitionsAreDeletedWithFewCheckpoints() throws Exception {
+  void coalescesCheckpointWritesWhenDeletingManyPartitions() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (RunningPartitions broker = start(disk.root())) {
       List<TopicPartition> many = new ArrayList<>();
@@ -137,12 +140,12 @@ class CheckpointsTest {
       }
       stopped.forEach(one -> assertEquals(ErrorCode.NONE, RunningPartitions.await(one)));
       long writes = disk.count(FileOperation.of(Kind.WRITE, "checkpoint.tmp")) - before;
-      assertTrue(writes < 100, () -> "writes: " + writes);
+      assertTrue(writes < 100, () -> "checkpoint writes: " + writes);
     }
   }
 
   @Test
-  void aMovedLogIsInTheCheckpointsOfItsNewDirectoryOnly() throws Exception {
+  void movedLogIsCheckpointedOnlyInNewDirectory() throws Exception {
     Path a = root.resolve("a");
     Path b = root.resolve("b");
     leaveLogThatBeginsLater(a);

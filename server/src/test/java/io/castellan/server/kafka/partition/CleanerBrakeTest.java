@@ -12,16 +12,16 @@ class CleanerBrakeTest {
   private final ManualClock clock = new ManualClock();
 
   @Test
-  void whoeverWasTooFastWaitsForAsLongAsItWas() {
+  void sleepsToCompensateForExcessRate() {
     CleanerBrake brake = new CleanerBrake(10_000, clock::nanoTime);
     clock.advanceMs(400);
     long begun = System.nanoTime();
-    brake.onBytes(5_000); // half a second's
+    brake.onBytes(5_000); // 500 ms worth of bytes
     assertTrue(System.nanoTime() - begun >= TimeUnit.MILLISECONDS.toNanos(100));
   }
 
   @Test
-  void aStopEndsTheWait() throws Exception {
+  void stopInterruptsSleep() throws Exception {
     CleanerBrake brake = new CleanerBrake(1, clock::nanoTime);
     CountDownLatch begun = new CountDownLatch(1);
     Thread cleaner =
@@ -30,7 +30,7 @@ class CleanerBrakeTest {
               brake.onBytes(1);
               clock.advanceMs(400);
               begun.countDown();
-              brake.onBytes(1_000_000); // for days
+              brake.onBytes(1_000_000); // would sleep for days
             });
     cleaner.start();
     begun.await();
@@ -41,14 +41,14 @@ class CleanerBrakeTest {
   }
 
   @Test
-  void whoeverIsSlowerDoesNotWait() throws Exception {
+  void doesNotSleepBelowRateLimit() throws Exception {
     CleanerBrake brake = new CleanerBrake(1, clock::nanoTime);
     Thread cleaner =
         new Thread(
             () -> {
               for (int i = 0; i < 1_000; i++) {
                 clock.advanceMs(1_001_000);
-                brake.onBytes(1_000); // each would be a quarter of an hour
+                brake.onBytes(1_000); // a throttled call would sleep for about 15 minutes
               }
             });
     cleaner.start();

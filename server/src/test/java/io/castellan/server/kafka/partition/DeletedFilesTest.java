@@ -26,13 +26,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Someone deletes or damages files of a broker. */
+/** Tests a broker whose log files are deleted or corrupted externally. */
 class DeletedFilesTest {
   private static final TopicPartition ONE = new TopicPartition("one", 0);
   private static final int SELF = RunningPartitions.BROKER;
   private static final List<Integer> BOTH = List.of(SELF, 8);
 
-  /** Two batches of one letter fit into a segment. */
+  /** Each segment holds two single-letter batches. */
   private static final Map<String, String> CONFIG =
       Map.of("segment.bytes", "150", "index.interval.bytes", "1", "retention.ms", "-1");
 
@@ -47,7 +47,7 @@ class DeletedFilesTest {
     "00000000000000000002.timeindex, abcdefghi",
     "., efghi"
   })
-  void aFileDeletedUnderTheBrokerCostsAtMostItsRecords(String name, String left) throws Exception {
+  void fileDeletedAtRuntimeLosesAtMostItsOwnRecords(String name, String left) throws Exception {
     fill();
     try (RunningPartitions broker = start()) {
       broker.lead(ONE, 2);
@@ -56,7 +56,7 @@ class DeletedFilesTest {
       for (String value : List.of("g", "h", "i")) {
         broker.assertServes(ONE, value);
       }
-      // A reader that meets a missing file gets a retriable error, and causes the repair.
+      // A read that hits a missing file gets a retriable error and triggers the repair.
       for (long offset = 0; offset < 9; offset++) {
         long at = offset;
         RunningPartitions.await(() -> isReadable(broker, at));
@@ -73,7 +73,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void writesToADeletedActiveSegmentSurviveAKillAfterTheNextCheck() throws Exception {
+  void appendsToDeletedActiveSegmentSurviveCrashAfterRepair() throws Exception {
     RunningPartitions first = start();
     first.lead(ONE, 1);
     first.assertServes(ONE, "a");
@@ -88,7 +88,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void offsetsAreNotReusedAfterAClosedActiveSegmentWasDeleted() throws Exception {
+  void offsetsAreNotReusedAfterUnopenedActiveSegmentIsDeleted() throws Exception {
     fill();
     try (RunningPartitions broker = start()) {
       broker.lead(ONE, 2);
@@ -99,7 +99,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aReplicaThatLostRecordsLeavesTheIsrAndFetchesThemAgain() throws Exception {
+  void replicaThatLostRecordsLeavesIsrAndTruncates() throws Exception {
     fill();
     try (RunningPartitions broker = start()) {
       AtomicInteger reports = new AtomicInteger();
@@ -119,7 +119,7 @@ class DeletedFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLossIsRememberedAcrossARestartUntilTheLogIsTruncated(boolean killed) throws Exception {
+  void dataLossMarkerSurvivesRestartUntilTruncation(boolean killed) throws Exception {
     fill();
     RunningPartitions first = start();
     first.lead(ONE, 2, BOTH, BOTH);
@@ -141,7 +141,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aLogThatEndsBeforeItsHighWatermarkLeadsOnlyIfNoOtherReplicaIsInSync() throws Exception {
+  void logEndingBelowHighWatermarkLeadsOnlyAsSoleIsrMember() throws Exception {
     fill();
     delete(root.resolve("one-0/00000000000000000004.log"));
     try (RunningPartitions broker = start()) {
@@ -152,7 +152,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void deletedCheckpointsAndMetaPropertiesAreWrittenAgain() throws Exception {
+  void restoresDeletedCheckpointsAndMetaProperties() throws Exception {
     fill();
     try (RunningPartitions broker = start()) {
       broker.directories.takeIdentity(SELF, "cluster", List.of(), 0);
@@ -173,9 +173,9 @@ class DeletedFilesTest {
     }
   }
 
-  /** Its mount point stays behind as another, empty directory, which must not be written to. */
+  /** Unmounting leaves an empty mount point directory, which must not be written to. */
   @Test
-  void aLogDirectoryThatIsReplacedGoesOffline() throws Exception {
+  void unmountedLogDirectoryGoesOffline() throws Exception {
     Path volume = root.resolve("volume");
     try (RunningPartitions broker = new RunningPartitions(List.of(volume), CONFIG)) {
       broker.lead(ONE, 1);
@@ -199,7 +199,7 @@ class DeletedFilesTest {
         "one-0/partition.metadata",
         "one-0/leader-epoch-checkpoint"
       })
-  void aZeroedFileIsRebuiltWithAWarning(String name) throws Exception {
+  void rebuildsZeroedFileWithWarning(String name) throws Exception {
     fill();
     Files.write(root.resolve(name), new byte[32]);
     for (int warnings = 1; warnings >= 0; warnings--) {
@@ -214,7 +214,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void aVanishedDirectoryIsReportedAndNotLedEmptyWhereThereAreOtherReplicas() throws Exception {
+  void missingPartitionDirectoryBlocksLeadershipIfReplicated() throws Exception {
     fill();
     delete(root.resolve("one-0"));
     try (LogLines lines = new LogLines();
@@ -228,7 +228,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void theLogOfAnEarlierTopicIsSetAsideOnlyForANewOne() throws Exception {
+  void logWithOldTopicIdBecomesStrayOnlyForNewTopic() throws Exception {
     fill();
     try (LogLines lines = new LogLines();
         RunningPartitions broker = start()) {
@@ -249,7 +249,7 @@ class DeletedFilesTest {
   }
 
   @Test
-  void retentionWaitsForTheTopicsOwnSettings() {
+  void retentionWaitsForTopicConfig() {
     fill();
     try (LogLines lines = new LogLines();
         RunningPartitions broker = new RunningPartitions(List.of(root), Map.of())) {
@@ -286,7 +286,7 @@ class DeletedFilesTest {
     return new RunningPartitions(List.of(root), CONFIG);
   }
 
-  /** Leaves the segments ab, cd and e. */
+  /** Creates a log with the segments "ab", "cd" and "e". */
   private void fill() {
     try (RunningPartitions broker = start()) {
       broker.lead(ONE, 1);

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the partitions do when a disk fails, and when it is full. */
+/** Tests partitions whose disk fails or fills up. */
 class FailingDirectoriesTest {
   private static final TopicPartition ONE = new TopicPartition("one", 0);
   private static final TopicPartition OTHER = new TopicPartition("other", 0);
@@ -42,7 +42,7 @@ class FailingDirectoriesTest {
   @TempDir Path root;
 
   @Test
-  void aFailedDirectoryGoesOfflineAndTheRestServes() throws Exception {
+  void failedDirectoryGoesOfflineWhileOthersKeepServing() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     Path b = disk.root().resolve("b");
@@ -62,7 +62,7 @@ class FailingDirectoriesTest {
       broker.assertServes(OTHER, "3");
       disk.heal();
     }
-    // After the disk was mended: what was acknowledged is there.
+    // After the disk is repaired, all acknowledged records are still there.
     try (RunningPartitions broker = new RunningPartitions(List.of(a, b), Map.of())) {
       broker.lead(ONE, 3);
       broker.lead(OTHER, 3);
@@ -72,7 +72,7 @@ class FailingDirectoriesTest {
   }
 
   @Test
-  void aFullDiskRefusesProduceServesReadersAndGoesOnWhenThereIsRoom() throws Exception {
+  void fullDiskRejectsProduceServesFetchAndRecovers() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     List<String> accepted = new ArrayList<>();
@@ -90,7 +90,7 @@ class FailingDirectoriesTest {
       assertEquals(accepted, broker.values(ONE));
       assertTrue(broker.offline.isEmpty(), "the directory stays online");
       long writes = disk.count(FileOperation.of(Kind.WRITE, ".log"));
-      assertTrue(writes < 10, "what is refused is not even tried: " + writes);
+      assertTrue(writes < 10, "rejected appends must not reach the disk, writes: " + writes);
       disk.heal();
       RunningPartitions.await(() -> broker.append(ONE, "again").error() == ErrorCode.NONE);
       accepted.add("again");
@@ -105,14 +105,14 @@ class FailingDirectoriesTest {
   }
 
   @Test
-  void aCheckpointThatFindsNoRoomDoesNotTakeTheDirectoryOffline() throws Exception {
+  void fullDiskDoesNotTakeDirectoryOffline() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (RunningPartitions broker = new RunningPartitions(List.of(a), Map.of())) {
       broker.lead(ONE, 1);
       broker.assertServes(ONE, "first");
       disk.leaveRoom(0);
-      assertEquals(ErrorCode.NONE, broker.lead(OTHER, 1), "a log without records needs no room");
+      assertEquals(ErrorCode.NONE, broker.lead(OTHER, 1), "an empty log needs no disk space");
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(OTHER, "refused").error());
       assertTrue(broker.offline.isEmpty());
       assertEquals(List.of("first"), broker.values(ONE));
@@ -123,7 +123,7 @@ class FailingDirectoriesTest {
   }
 
   @Test
-  void anAppendThatUpkeepFindsNoRoomForIsRefused() throws Exception {
+  void stagedAppendFailsIfMaintenanceCommitHitsFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (RunningPartitions broker = new RunningPartitions(List.of(a), Map.of())) {
@@ -149,7 +149,7 @@ class FailingDirectoriesTest {
   }
 
   @Test
-  void aTopicThatIsMadeWhileTheDiskIsFullIsServedOnceThereIsRoom() throws Exception {
+  void topicCreatedOnFullDiskIsServedOnceSpaceIsFreed() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (RunningPartitions broker = new RunningPartitions(List.of(a), Map.of())) {
@@ -158,7 +158,7 @@ class FailingDirectoriesTest {
       disk.failWhen(FileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 1));
       disk.heal();
-      // The controller was told that the log has failed: it has to hear that it is there now.
+      // The controller considers the replica offline and must be notified that it is back.
       RunningPartitions.await(() -> reports.get() == 1);
       RunningPartitions.await(() -> broker.partitions.table().find(ONE) != null);
       RunningPartitions.await(() -> broker.append(ONE, "first").error() == ErrorCode.NONE);
@@ -167,7 +167,7 @@ class FailingDirectoriesTest {
   }
 
   @Test
-  void aFullDiskIsClosedAndRecoveredWithoutGoingOffline() throws Exception {
+  void shutdownAndRecoveryOnFullDiskKeepDirectoryOnline() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     Map<String, String> small = Map.of("segment.bytes", "300");
@@ -195,9 +195,9 @@ class FailingDirectoriesTest {
     assertTrue(Files.exists(a.resolve(".kafka_cleanshutdown")));
   }
 
-  /** In its place an empty one would lead, and have the other replicas delete theirs. */
+  /** An empty replacement log would become leader and truncate the other replicas. */
   @Test
-  void noLogIsBegunAnewThatMayLieWhereTheDiskHadFailedAtTheStart() throws Exception {
+  void doesNotRecreateLogWhileDirectoryIsOfflineSinceStartup() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
     Path lost;
@@ -225,9 +225,9 @@ class FailingDirectoriesTest {
     }
   }
 
-  /** A roll writes what was appended before it, and then finds no room for another file. */
+  /** A roll writes the staged appends and then fails to create the next segment. */
   @Test
-  void whatIsInTheLogWhenTheDiskIsFullIsNotRefused() throws Exception {
+  void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Map<String, String> small = Map.of("segment.bytes", "500");
     try (RunningPartitions broker =
@@ -259,7 +259,7 @@ class FailingDirectoriesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void aFullDirectoryHoldsUpNoCompactionInAnother(String full) throws Exception {
+  void fullDirectoryDoesNotBlockCompactionInAnother(String full) throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
     Map<String, String> small = Map.of("segment.bytes", "300");
@@ -299,9 +299,9 @@ class FailingDirectoriesTest {
     }
   }
 
-  /** Followers that have cut their logs wait for a checkpoint, and so does the controller. */
+  /** The controller and truncating followers both wait for checkpoint writes. */
   @Test
-  void aSegmentThatIsForcedForLongHoldsUpNoDeletion() throws Exception {
+  void slowSegmentFsyncDoesNotBlockPartitionDeletion() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
     long never = Long.MAX_VALUE;
@@ -333,11 +333,10 @@ class FailingDirectoriesTest {
     }
   }
 
-  /** One block that cannot be read is no reason to stop all that lies on a disk. */
+  /** One unreadable block must not take the whole directory offline. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aDiskThatCannotBeReadGoesOfflineIfItTakesNothingEither(boolean takesNothing)
-      throws Exception {
+  void readErrorTakesDirectoryOfflineOnlyIfWritesFailToo(boolean takesNothing) throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
     try (RunningPartitions broker = new RunningPartitions(dirs, Map.of())) {
@@ -352,7 +351,10 @@ class FailingDirectoriesTest {
               .and(operation -> takesNothing || operation.kind() == Kind.READ),
           FaultyDisk.INPUT_OUTPUT_ERROR);
       renewCheckpoints(broker, directory);
-      assertEquals(List.of(), broker.offline, "an idle disk is left alone");
+      assertEquals(
+          List.of(),
+          broker.offline,
+          "unchanged checkpoints are not rewritten, so the failure is not detected yet");
       broker.find(ONE).onUnreadable();
       broker.onLaneOf(ONE, () -> {});
       renewCheckpoints(broker, directory);

@@ -19,7 +19,7 @@ class FetchWaitTest {
   private boolean undecided;
 
   @Test
-  void addsUpWhatItsPartitionsGrowByOnDifferentLanes() {
+  void sumsNewBytesAcrossPartitionsOnDifferentLanes() {
     start(100, -1);
 
     first.grow(60);
@@ -29,13 +29,13 @@ class FetchWaitTest {
     second.grow(1);
     assertEquals(1, woken.get());
     first.grow(1000);
-    assertEquals(1, woken.get(), "a fetch is answered once");
+    assertEquals(1, woken.get(), "a fetch is woken only once");
   }
 
   @Test
-  void seesWhatWasAppendedBetweenItsReadAndItsRegistration() {
+  void detectsAppendBetweenReadAndRegistration() {
     FetchWait wait = fetch(1, -1);
-    first.grow(10); // the lane has no waiter yet
+    first.grow(10); // the fetch is not registered yet
     wait.start();
     assertEquals(0, woken.get());
     laneOne.runOnce();
@@ -43,7 +43,7 @@ class FetchWaitTest {
   }
 
   @Test
-  void readersOfCommittedRecordsWaitForTheLastStableOffset() {
+  void readCommittedFetchWaitsForLastStableOffset() {
     start(1, 0);
     first.grow(500);
     assertEquals(0, woken.get());
@@ -53,16 +53,16 @@ class FetchWaitTest {
   }
 
   @Test
-  void theEndOfATransactionFreesWhatWasAppendedBeforeTheRead() {
+  void transactionMarkerWakesFetchForEarlierRecords() {
     undecided = true;
     start(1000, 0);
     first.stable = 500;
-    first.grow(78); // its marker
+    first.grow(78); // the transaction marker
     assertEquals(1, woken.get());
   }
 
   @Test
-  void aCancelledFetchIsNeverWoken() {
+  void cancelledFetchIsNeverWoken() {
     FetchWait wait = start(1, -1);
     wait.cancel();
     first.grow(10);
@@ -71,17 +71,17 @@ class FetchWaitTest {
   }
 
   @Test
-  void idlePartitionsDoNotCollectTheFetchesThatOthersWoke() {
+  void idlePartitionPurgesFetchesCompletedElsewhere() {
     for (int i = 0; i < 10_000; i++) {
       start(1, -1);
       first.grow(1);
     }
     assertEquals(10_000, woken.get());
-    assertTrue(second.waiters.size() <= 64, () -> "size: " + second.waiters.size());
+    assertTrue(second.waiters.size() <= 64, () -> "queue size: " + second.waiters.size());
   }
 
   @Test
-  void aChangeOfLeaderWakesEverybody() {
+  void leaderChangeWakesAllFetches() {
     start(1_000_000, -1);
     second.waiters.wakeAll();
     assertEquals(1, woken.get());

@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A partition that follows, and whose leader the test plays. */
+/** Tests a follower partition, with the test acting as its leader. */
 class FollowedLeaderTest {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   private static final Uuid TOPIC_ID = new Uuid(3, 4);
@@ -49,12 +49,12 @@ class FollowedLeaderTest {
 
   @TempDir Path root;
 
-  /** The leaders that were left, in order. */
+  /** The leaders that the partition stopped following, in order. */
   private final List<Integer> left = Collections.synchronizedList(new ArrayList<>());
 
-  /** Two forces for each of ten thousand new logs would hold up all that the lanes have to do. */
+  /** Two fsyncs for each of thousands of new logs would block the storage lanes. */
   @Test
-  void aNewLogWaitsForItsTopicsIdOnlyWithItsFirstRecord() throws Exception {
+  void topicIdFileIsAwaitedOnlyBeforeFirstRecord() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskWork = Collections.synchronizedList(new ArrayList<>());
     try (RunningPartitions broker =
@@ -78,9 +78,9 @@ class FollowedLeaderTest {
     }
   }
 
-  /** Whoever fetches for thousands of partitions looks for those that have gone only then. */
+  /** A fetcher scans its partitions for stale ones only after this notification. */
   @Test
-  void whoeverFetchesHearsThatAPartitionFollowsNoMore() throws Exception {
+  void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     try (RunningPartitions broker =
         new RunningPartitions(List.of(root), Map.of(), replicatedBy(followers), Runnable::run)) {
@@ -107,9 +107,9 @@ class FollowedLeaderTest {
     }
   }
 
-  /** Another number of fetchers is set while a leader's next epoch begins. */
+  /** num.replica.fetchers changes while a new leader epoch starts. */
   @Test
-  void whatIsHandedOverTooLateTakesNobodysPlace() throws Exception {
+  void staleTransferredPartitionDoesNotReplaceCurrentOne() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> dialled = new LinkedBlockingQueue<>();
     try (Transport transport = Transport.open("test-io", 1);
@@ -141,14 +141,20 @@ class FollowedLeaderTest {
       fetchers.follow(former);
       transport.eventLoops().submit(dialled::clear).get();
       for (int i = 0; i < 10; i++) {
-        assertEquals(LEADER, dialled.poll(60, TimeUnit.SECONDS), "its leader is asked no more");
+        assertEquals(
+            LEADER,
+            dialled.poll(60, TimeUnit.SECONDS),
+            "the fetcher must keep connecting to the leader");
       }
     }
   }
 
-  /** DeleteRecords has put the leader's start there; a fetch from it gets the batch as a whole. */
+  /**
+   * DeleteRecords moved the leader's log start offset into a batch, and a fetch returns that whole
+   * batch.
+   */
   @Test
-  void beginsWithinABatchWhereItsLeaderDoes() throws Exception {
+  void followsLeaderWhoseLogStartsInsideBatch() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     try (RunningPartitions broker =
         new RunningPartitions(List.of(root), Map.of(), replicatedBy(followers))) {
@@ -170,12 +176,11 @@ class FollowedLeaderTest {
   }
 
   /**
-   * Otherwise a recovery would begin behind the cut, and take the first record that it finds there
-   * for the first of its epoch: as leader, this replica would let others keep what was cut off
-   * here.
+   * Otherwise recovery would start above the truncation point and record too late a start offset
+   * for the new epoch. As leader, this replica would then let followers keep diverged records.
    */
   @Test
-  void aKillAfterACutLeavesTheNewEpochWhereItBegan() throws Exception {
+  void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     Map<String, String> config = Map.of("segment.bytes", "200");
     try (RunningPartitions broker =
@@ -207,7 +212,7 @@ class FollowedLeaderTest {
   }
 
   @Test
-  void goesOnWhenThereIsRoomAgain() throws Exception {
+  void resumesFetchingOnceDiskHasSpace() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (RunningPartitions broker =
@@ -219,7 +224,7 @@ class FollowedLeaderTest {
       disk.leaveRoom(10);
       assertInstanceOf(FollowerTurn.Rest.class, send(follower, 1, 1));
       disk.heal();
-      // The leader's records come after the follower has been told that it may try.
+      // The disk-full check must pass both before the fetch and when its records arrive.
       RunningPartitions.await(
           () ->
               turn(follower::resume) instanceof FollowerTurn.Ask
@@ -228,9 +233,9 @@ class FollowedLeaderTest {
     }
   }
 
-  /** The partitions that follow the same leader wait for its turn, whatever their disk. */
+  /** All partitions of a fetcher wait for each one's callback, whichever disk they are on. */
   @Test
-  void aFullDiskHoldsUpNoOtherFollower() throws Exception {
+  void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
     BlockingQueue<FollowerProxy> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (RunningPartitions broker =
@@ -254,7 +259,7 @@ class FollowedLeaderTest {
     return Files.readString(root.resolve("recovery-point-offset-checkpoint"));
   }
 
-  /** Sends records of an epoch, one by one. */
+  /** Delivers records of one leader epoch, one per fetch. */
   private static void replicate(FollowerProxy follower, long from, long until, int epoch) {
     for (long offset = from; offset < until; offset++) {
       assertAsksFrom(offset + 1, send(follower, offset, epoch));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which appends a thread may run that has other connections to serve. */
+/** Tests which appends may run inline on an event loop. */
 class LentAppendsTest {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
@@ -31,7 +31,7 @@ class LentAppendsTest {
     "NONE, compression.type, gzip",
     "NONE, flush.messages, 1000"
   })
-  void codecsAndForcesAreForTheLanesOwnThread(Compression sent, String setting, String value) {
+  void compressedOrFlushedAppendsRunOnLaneThread(Compression sent, String setting, String value) {
     try (RunningPartitions broker = new RunningPartitions(List.of(root), Map.of(setting, value))) {
       assertEquals(ErrorCode.NONE, broker.lead(ORDERS, 1));
       for (int i = 0; i < 200; i++) {
@@ -41,7 +41,7 @@ class LentAppendsTest {
   }
 
   @Test
-  void plainRecordsChangeNoThread() {
+  void uncompressedAppendRunsOnCallingThread() {
     try (RunningPartitions broker = new RunningPartitions(List.of(root), Map.of())) {
       assertEquals(ErrorCode.NONE, broker.lead(ORDERS, 1));
       RunningPartitions.await(() -> isRunByBorrower(broker.find(ORDERS), Compression.NONE));

@@ -56,7 +56,7 @@ class LogMoverTest {
   }
 
   @Test
-  void movesALogWhileItIsWritten() throws Exception {
+  void movesLogDuringAppends() throws Exception {
     List<String> values = new ArrayList<>();
     Path to;
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
@@ -77,9 +77,14 @@ class LogMoverTest {
       values.add("after");
       assertEquals(values, broker.values(ONE));
       assertEquals(List.of("one-0"), names(to));
-      assertTrue(names(from).get(0).endsWith("-delete"), () -> "left in " + from);
+      assertTrue(
+          names(from).get(0).endsWith("-delete"),
+          () -> "the old log must be marked for deletion in " + from);
       assertTrue(Files.exists(to.resolve("one-0/partition.metadata")));
-      assertEquals(ErrorCode.NONE, broker.mover.move(ONE, to.toString()), "is there already");
+      assertEquals(
+          ErrorCode.NONE,
+          broker.mover.move(ONE, to.toString()),
+          "moving to the current directory is a no-op");
       assertTrue(broker.mover.moves().isEmpty());
     }
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
@@ -90,7 +95,7 @@ class LogMoverTest {
   }
 
   @Test
-  void movesALogThatStartsWithinABatch() {
+  void movesLogThatStartsInsideBatch() {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(ONE, 1);
       broker.append(ONE, "a", "b", "c");
@@ -108,7 +113,7 @@ class LogMoverTest {
   }
 
   @Test
-  void copiesNoFasterThanItMay() {
+  void moveRespectsRateLimit() {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), Map.of())) {
       broker.lead(ONE, 1);
       for (int i = 0; i < 30; i++) {
@@ -120,7 +125,7 @@ class LogMoverTest {
       LogMove move = broker.mover.moves().iterator().next();
       RunningPartitions.await(() -> copied(move) > 0);
       broker.awaitMover(20);
-      assertTrue(copied(move) < 2_000_000, () -> "copied: " + copied(move));
+      assertTrue(copied(move) < 2_000_000, () -> "bytes copied: " + copied(move));
       assertEquals(1, broker.mover.moves().size());
       broker.moveBytesPerSecond.set(Long.MAX_VALUE);
       broker.awaitMoved(ONE, to);
@@ -134,7 +139,7 @@ class LogMoverTest {
   }
 
   @Test
-  void whoReadsWhileTheLogIsMovedGoesOnInTheCopy() {
+  void staleViewReadsFromNewLogAfterMove() {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(ONE, 1);
       broker.assertServes(ONE, "value");
@@ -147,7 +152,7 @@ class LogMoverTest {
   }
 
   @Test
-  void refusesWhatIsNoDirectoryOfThisBroker() {
+  void rejectsUnknownDirectoryAndRemembersPreferredOne() {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(ONE, 1);
       String none = root.resolve("c").toString();
@@ -157,13 +162,16 @@ class LogMoverTest {
       Path b = root.resolve("b");
       assertEquals(ErrorCode.REPLICA_NOT_AVAILABLE, broker.mover.move(later, b.toString()));
       broker.lead(later, 1);
-      assertEquals(b, broker.find(later).logDirectory(), "as was wished");
+      assertEquals(
+          b,
+          broker.find(later).logDirectory(),
+          "the partition is created in the preferred directory");
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void ofTwoLogsTheOneThatHasAllOfTheOtherIsKept(String name) throws Exception {
+  void keepsLongerOfTwoDuplicateLogs(String name) throws Exception {
     Path stale = root.resolve("stale");
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(ONE, 1);
@@ -187,10 +195,10 @@ class LogMoverTest {
     }
   }
 
-  /** The power was cut between the renames that end a move. */
+  /** Simulates a power loss between the two renames that complete a move. */
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void aTornEndIsNothingThatTheOtherLogLacks(String name) throws Exception {
+  void ignoresTornTailWhenComparingDuplicateLogs(String name) throws Exception {
     leaveTwoLogs();
     Path torn = root.resolve(name).resolve("one-0/00000000000000000000.log");
     byte[] batch = Files.readAllBytes(torn);
@@ -203,9 +211,9 @@ class LogMoverTest {
     }
   }
 
-  /** A disk had failed before a log on it could be deleted, and works again. */
+  /** A disk failed before its log could be deleted, and has come back. */
   @Test
-  void twoLogsThatDifferCostNoOtherPartition() throws Exception {
+  void divergingDuplicateLogsTakeOnlyTheirPartitionOffline() throws Exception {
     leaveTwoLogs();
     for (Path alone : dirs(root)) {
       try (RunningPartitions broker = new RunningPartitions(List.of(alone), SMALL)) {
@@ -235,7 +243,7 @@ class LogMoverTest {
     }
   }
 
-  /** Leaves the same log in both directories. */
+  /** Creates the same log in both directories. */
   private void leaveTwoLogs() throws IOException {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(ONE, 1);
@@ -255,7 +263,7 @@ class LogMoverTest {
   }
 
   @Test
-  void whatAMoveHasLeftGoesWithItsTopic() throws Exception {
+  void deletingTopicDeletesLeftoverFutureLog() throws Exception {
     Path left = root.resolve("b").resolve("one-0." + "0123456789abcdef".repeat(2) + "-future");
     Files.createDirectories(left);
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
@@ -266,7 +274,7 @@ class LogMoverTest {
   }
 
   @Test
-  void aNameThatIsTooLongForACopyCostsNoDirectory() {
+  void rejectsMoveIfFutureLogNameIsTooLong() {
     TopicPartition longest = new TopicPartition("t".repeat(249), 0);
     try (RunningPartitions broker = new RunningPartitions(dirs(root), SMALL)) {
       broker.lead(longest, 1);
@@ -279,7 +287,7 @@ class LogMoverTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aCrashAtAnyMomentLosesNothingAndTheMoveGoesOn(boolean powerCut) throws Exception {
+  void moveResumesWithoutDataLossAfterCrashAtAnyPoint(boolean powerCut) throws Exception {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     int every = Integer.getInteger("castellan.crash.every", 12);
     Random random = new Random(seed);
@@ -324,7 +332,7 @@ class LogMoverTest {
       }
       Path quick = FaultyDisk.over(left).root();
       try (RunningPartitions broker = new RunningPartitions(dirs(quick), SMALL)) {
-        String at = "seed " + seed + " moment " + moment;
+        String at = "seed " + seed + " crash point " + moment;
         assertEquals(ErrorCode.NONE, broker.lead(ONE, 2), at);
         List<String> found = broker.values(ONE);
         int kept = powerCut ? 40 : known;
@@ -340,11 +348,9 @@ class LogMoverTest {
     }
   }
 
-  /**
-   * As a follower does that had more than its new leader: a move may have been going on for days.
-   */
+  /** A follower can truncate to a new leader's log during a long move. */
   @Test
-  void aCopyIsCutWhereItsLogIs() {
+  void futureLogIsTruncatedWithSourceLog() {
     try (RunningPartitions broker = new RunningPartitions(dirs(root), Map.of())) {
       for (int epoch = 1; epoch < 3; epoch++) {
         broker.lead(ONE, epoch);
@@ -371,7 +377,7 @@ class LogMoverTest {
             log.truncateTo(28, 0);
             copier.copySome(move, 0);
             assertEquals(28, copy.logEndOffset());
-            log.truncateTo(14, 0); // all of the second epoch, and one record before it
+            log.truncateTo(14, 0); // removes all of the second epoch and one earlier record
             log.becomeLeader(3);
             copier.copySome(move, 0);
             assertEquals(14, copy.logEndOffset());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Only Linux tells one start of a machine from another. */
+/** Tests when a broker reports possible data loss. Runs only on Linux, which provides a boot id. */
 @EnabledOnOs(OS.LINUX)
 class MachineStartTest {
   private static final String CLEAN = ".kafka_cleanshutdown";
@@ -30,13 +30,13 @@ class MachineStartTest {
   @TempDir Path root;
 
   @Test
-  void aBrokerThatWasKilledHasLostNothing() {
+  void processCrashDoesNotFlagDataLoss() {
     assertMayLackRecords(false);
     assertMayLackRecords(false);
   }
 
   @Test
-  void oneWhoseMachineWentDownMayHave() throws Exception {
+  void hostCrashFlagsDataLoss() throws Exception {
     assertMayLackRecords(false);
     machineGoesDown();
     assertMayLackRecords(true);
@@ -47,9 +47,9 @@ class MachineStartTest {
     assertMayLackRecords(false);
   }
 
-  /** ZooKeeper does not answer, say. */
+  /** For example, ZooKeeper is unreachable during startup. */
   @Test
-  void aStartThatFailsMakesNoPowerCutOfAnOrderlyStop() throws Exception {
+  void failedStartupPreservesCleanShutdown() throws Exception {
     assertMayLackRecords(false);
     machineGoesDown();
     Files.createFile(root.resolve(CLEAN));
@@ -63,7 +63,7 @@ class MachineStartTest {
   }
 
   @Test
-  void norDoesOneThatIsCutShortAtAnyMoment() throws Exception {
+  void interruptedStartupAfterCleanShutdownIsNotTreatedAsHostCrash() throws Exception {
     Path work = Files.createDirectory(root.resolve("work"));
     Files.writeString(work.resolve(MachineStart.MARK), "another start");
     Files.createFile(work.resolve(CLEAN));
@@ -79,21 +79,21 @@ class MachineStartTest {
         Path left = Files.createDirectory(root.resolve("left" + moment + "." + seed));
         replay.afterPowerCut(seed, left);
         try (LogDirectory directory = LogDirectory.open(left)) {
-          assertTrue(directory.isClean() || !directory.isCutShort(), "moment " + moment);
+          assertTrue(directory.isClean() || !directory.isCutShort(), "crash point " + moment);
         }
       }
     }
   }
 
   @Test
-  void soMayOneThatHasANewDisk() {
+  void replacedDiskFlagsDataLoss() {
     startTwiceInVain(List.of(new TopicPartition("t", 0)));
     assertMayLackRecords(true);
     assertMayLackRecords(false);
   }
 
   @Test
-  void itSaysSoUntilAControllerHasHeardOfIt() {
+  void dataLossFlagPersistsUntilControllerIsNotified() {
     assertMayLackRecords(false);
     machineGoesDown();
     startTwiceInVain(List.of());
@@ -102,9 +102,11 @@ class MachineStartTest {
     assertTrue(Files.exists(root.resolve(CLEAN)));
   }
 
-  /** Or a start that somebody ends since it takes long would be followed by one as long. */
+  /**
+   * Otherwise a slow startup that the operator interrupts would be followed by an equally slow one.
+   */
   @Test
-  void whatWasReadOnceIsNotReadAgainUntilThen() throws Exception {
+  void recoveryIsNotRepeatedWhileDataLossFlagIsPending() throws Exception {
     assertMayLackRecords(false);
     machineGoesDown();
     for (int i = 0; i < 2; i++) {
@@ -118,9 +120,9 @@ class MachineStartTest {
     assertMayLackRecords(false);
   }
 
-  /** What a disk could not write the system may forget, and nobody restarts the machine for it. */
+  /** The kernel may drop pages that it failed to write, even without a reboot. */
   @Test
-  void soMayOneWhoseDiskHasFailed() throws Exception {
+  void diskFailureFlagsDataLoss() throws Exception {
     assertMayLackRecords(false);
     FaultyDisk disk = FaultyDisk.over(root);
     TopicPartition partition = new TopicPartition("t", 0);
@@ -134,9 +136,9 @@ class MachineStartTest {
     assertMayLackRecords(false);
   }
 
-  /** A stock broker says nothing of the machine that it was killed on. */
+  /** An Apache Kafka broker records no boot id when it runs on the directory. */
   @Test
-  void whatRanAfterAnOrderlyStopIsNotHeldAgainstIt() throws Exception {
+  void crashOfApacheBrokerAfterCleanShutdownDoesNotFlagDataLoss() throws Exception {
     assertMayLackRecords(false);
     new RunningPartitions(List.of(root), Map.of()).close();
     Files.delete(root.resolve(CLEAN));
@@ -146,7 +148,9 @@ class MachineStartTest {
     assertMayLackRecords(false);
   }
 
-  /** It may lack records, and ends in an orderly way before anybody knows. */
+  /**
+   * Starts with possible data loss and shuts down cleanly, twice, without notifying a controller.
+   */
   private void startTwiceInVain(List<TopicPartition> assigned) {
     for (int i = 0; i < 2; i++) {
       try (LogDirectories directories = LogDirectories.open(List.of(root))) {
@@ -157,7 +161,10 @@ class MachineStartTest {
     }
   }
 
-  /** A start of a broker that joins its cluster and is killed then. */
+  /**
+   * Starts a broker, checks its possible-data-loss flag, clears it as after registration, and
+   * simulates a process crash.
+   */
   private void assertMayLackRecords(boolean expected) {
     try (LogDirectories directories = LogDirectories.open(List.of(root))) {
       directories.takeIdentity(1, "cluster", List.of(), 0);

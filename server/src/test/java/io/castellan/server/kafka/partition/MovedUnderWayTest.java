@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is under way with a log while another one takes its place, in another directory. */
+/** Tests operations that are in progress while a log is moved to another directory. */
 class MovedUnderWayTest {
   private static final TopicPartition ONE = new TopicPartition("one", 0);
   private static final long NOW = 1_700_000_000_000L;
@@ -83,17 +83,17 @@ class MovedUnderWayTest {
   }
 
   @Test
-  void aFlushOfTheLogBeforeBlamesNobody() {
+  void flushOfReplacedLogDoesNotFailDirectory() {
     PartitionLog before = partition.log();
     FlushTask task = onLane(before::pendingFlush);
     assertNotNull(task);
     move();
     Upkeep.force(partition, before, task);
-    assertTrue(onLane(() -> true), "what the flush has led to has been done");
+    assertTrue(onLane(() -> true), "the lane has processed the flush result");
   }
 
   @Test
-  void aCompactionOfTheLogBeforeIsGivenUp() {
+  void compactionOfReplacedLogIsAborted() {
     AtomicBoolean moved = new AtomicBoolean();
     CleanerBench bench =
         new CleanerBench(
@@ -123,7 +123,7 @@ class MovedUnderWayTest {
   }
 
   @Test
-  void theLogBeginsWhereRetentionHasCutItWhileItWasCopied() {
+  void movedLogKeepsStartOffsetAdvancedDuringCopy() {
     LogDirectory directory = broker.directories.online(target);
     assertNotNull(directory);
     LogMove move = new LogMove(partition, directory, null, partition.lane());
@@ -142,7 +142,10 @@ class MovedUnderWayTest {
               partition
                   .deletion()
                   .run(base, 0, (error, low) -> assertEquals(ErrorCode.NONE, error));
-              assertEquals(-1, partition.log().positions().logStartOffset(), "its name says it");
+              assertEquals(
+                  -1,
+                  partition.log().positions().logStartOffset(),
+                  "the first segment's name implies the log start offset");
               PartitionLog future = move.future();
               assertNotNull(future);
               broker.partitions.replaceLog(partition, future, directory);

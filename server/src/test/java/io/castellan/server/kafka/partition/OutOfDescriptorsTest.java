@@ -28,9 +28,9 @@ class OutOfDescriptorsTest {
 
   @TempDir Path root;
 
-  /** The descriptors run out at each point in turn of a first append, a flush and a roll. */
+  /** Exhausts the file descriptors at each step of a first append, a flush and a roll in turn. */
   @Test
-  void noDirectoryGoesOfflineAndNoAcknowledgedRecordIsLost() throws Exception {
+  void keepsDirectoryOnlineAndAcknowledgedRecords() throws Exception {
     boolean failed = true;
     int allowed = 0;
     for (; failed; allowed++) {
@@ -58,11 +58,11 @@ class OutOfDescriptorsTest {
         assertEquals("z", values.get(values.size() - 1));
       }
     }
-    assertTrue(allowed > 10, "points of failure: " + allowed);
+    assertTrue(allowed > 10, "failure points tested: " + allowed);
   }
 
   @Test
-  void aTruncationThatCannotOpenFilesIsFinishedLater() throws Exception {
+  void truncationCompletesOnceDescriptorsAreAvailable() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (RunningPartitions broker = new RunningPartitions(List.of(disk.root()), CONFIG)) {
       broker.lead(ONE, 1);

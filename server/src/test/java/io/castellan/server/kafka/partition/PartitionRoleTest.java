@@ -9,9 +9,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PartitionRoleTest {
-  /** They are behind for as long as a move takes, and nobody is to be woken for that. */
+  /** Adding replicas lag for the whole reassignment, which must not trigger an alert. */
   @Test
-  void replicasThatAReassignmentAddsDoNotMakeAPartitionUnderReplicated() {
+  void addingReplicasDoNotMakePartitionUnderReplicated() {
     assertEquals("in sync", tell(role(List.of(1, 2), List.of(1, 2), List.of(), List.of())));
     assertEquals("under", tell(role(List.of(1), List.of(1, 2), List.of(), List.of())));
     assertEquals(

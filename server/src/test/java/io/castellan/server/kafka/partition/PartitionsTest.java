@@ -57,7 +57,7 @@ class PartitionsTest {
   }
 
   @Test
-  void servesAPartitionFromTheDecisionThatItLeadsOn() {
+  void servesPartitionAfterBecomingLeader() {
     start("a");
     assertNull(partitions().table().find(ORDERS));
 
@@ -77,7 +77,7 @@ class PartitionsTest {
   }
 
   @Test
-  void keepsRecordsAndTopicIdAcrossACleanRestart() throws Exception {
+  void keepsRecordsAndTopicIdAcrossCleanRestart() throws Exception {
     start("a", "b");
     lead(ORDERS, 1, List.of(BROKER));
     append(ORDERS, -1, "one");
@@ -96,7 +96,7 @@ class PartitionsTest {
   }
 
   @Test
-  void appendsThatWaitTogetherAreWrittenTogetherAndAnsweredInOrder() throws Exception {
+  void queuedAppendsAreWrittenTogetherAndCompletedInOrder() throws Exception {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
     PartitionProxy partition = find(ORDERS);
@@ -126,7 +126,7 @@ class PartitionsTest {
   }
 
   @Test
-  void ignoresDecisionsThatAreNotNewer() {
+  void ignoresStaleLeaderEpochs() {
     start("a");
     lead(ORDERS, 5, List.of(BROKER));
     assertEquals(ErrorCode.STALE_CONTROLLER_EPOCH, lead(ORDERS, 5, List.of(BROKER)));
@@ -140,10 +140,13 @@ class PartitionsTest {
   }
 
   @Test
-  void refusesAcksAllBelowTheLeastReplicasInSync() {
+  void rejectsAcksAllBelowMinIsr() {
     start("a");
     becomeLeader(ORDERS, TOPIC_ID, 1, List.of(BROKER), Map.of("min.insync.replicas", "2"));
-    assertEquals(ErrorCode.NONE, append(ORDERS, -1, "one").error(), "there is no other replica");
+    assertEquals(
+        ErrorCode.NONE,
+        append(ORDERS, -1, "one").error(),
+        "min.insync.replicas is capped at the replica count");
     await(
         partitions()
             .becomeLeaderOrFollower(
@@ -154,7 +157,7 @@ class PartitionsTest {
   }
 
   @Test
-  void acksAllWaitsWhileAnotherReplicaInSyncDoesNotReport() {
+  void acksAllWaitsForIsrFollower() {
     start("a");
     await(
         partitions()
@@ -163,7 +166,8 @@ class PartitionsTest {
     CompletableFuture<AppendResult> all = send(ORDERS, -1, 100, "one");
     assertEquals(ErrorCode.NONE, append(ORDERS, 1, "two").error());
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, await(all).error());
-    assertEquals(0, await(all).firstOffset(), "it is there, and may stay");
+    assertEquals(
+        0, await(all).firstOffset(), "a timed-out append stays in the log and reports its offset");
     assertEquals(0, find(ORDERS).view().highWatermark());
     assertEquals(2, find(ORDERS).view().logEndOffset());
 
@@ -178,7 +182,7 @@ class PartitionsTest {
   }
 
   @Test
-  void aStoppedPartitionAnswersNobodyAndADeletedOneIsGone() {
+  void stopReplicaStopsServingAndDeletesLog() {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
     append(ORDERS, 1, "one");
@@ -196,7 +200,7 @@ class PartitionsTest {
   }
 
   @Test
-  void aDirectoryOfAnotherClusterOrBrokerIsRefused() {
+  void rejectsDirectoryOfAnotherClusterOrBroker() {
     start("a");
     directories().takeIdentity(BROKER, "cluster-1", List.of(), 0);
     assertEquals(BROKER, directories().brokerId());
@@ -210,22 +214,24 @@ class PartitionsTest {
     assertEquals(
         root.resolve("a/meta.properties")
             + ": cluster.id: cluster-1 (expected: cluster-2, the id in ZooKeeper: this directory is"
-            + " of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its dataDir: deleting this file lets the broker start, but does not bring the topics back",
+            + " of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost"
+            + " its data, restore its dataDir: deleting this file lets the broker start, but does"
+            + " not bring the topics back",
         wrongCluster.getMessage());
     assertThrows(
         StorageException.class, () -> directories.takeIdentity(8, "cluster-1", List.of(), 0));
     assertFalse(
         Files.exists(root.resolve("b/meta.properties")),
-        "the new directory beside it can still join the right cluster");
+        "the new directory must not get the wrong cluster id");
     assertThrows(
         StorageException.class,
         () -> LogDirectories.open(List.of(root.resolve("b"))),
-        "a directory in use is refused");
+        "a locked directory is rejected");
     directories.close();
   }
 
   @Test
-  void aDamagedLogIsNotServedAndNotTakenForSoundByTheNextStart() throws Exception {
+  void corruptLogStaysOfflineAndPreventsCleanShutdownMarker() throws Exception {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
     for (int i = 0; i < 10; i++) {

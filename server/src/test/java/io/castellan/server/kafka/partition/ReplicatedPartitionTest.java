@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** A partition that is led here, and whose followers the test plays. */
+/** Tests a leader partition, with the test acting as its followers. */
 class ReplicatedPartitionTest {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   private static final int SELF = RunningPartitions.BROKER;
@@ -63,7 +63,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void acksAllIsAnsweredOnceEveryReplicaInSyncAsksForMore() {
+  void acksAllCompletesOnceWholeIsrHasFetched() {
     broker.lead(ORDERS, 1, List.of(SELF, 8, 9), List.of(SELF, 8, 9));
     CompletableFuture<AppendResult> first = broker.send(ORDERS, ALL, "one");
     CompletableFuture<AppendResult> second = broker.send(ORDERS, ALL, "two");
@@ -80,7 +80,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void fewerReplicasThatMustBeInSyncReleaseWhatWaitedForMore() {
+  void loweringMinIsrAdvancesHighWatermark() {
     broker.lead(ORDERS, 1, List.of(SELF), List.of(SELF, 8));
     broker.find(ORDERS).updateConfig(TopicLogs.with(Map.of("min.insync.replicas", "2")));
     broker.append(ORDERS, "one");
@@ -90,7 +90,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void aFetchUnderAnotherEpochMeansNothing() {
+  void ignoresFollowerFetchFromOtherLeaderEpoch() {
     broker.lead(ORDERS, 2, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ALL, "one");
     broker.onLaneOf(ORDERS, () -> broker.find(ORDERS).onFollowerFetch(fetchOf(8, 1, 1)));
@@ -98,7 +98,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void whoLagsLeavesTheIsrAndComesBackWhenItHasAll() throws Exception {
+  void laggingFollowerLeavesIsrAndRejoinsWhenCaughtUp() throws Exception {
     broker.lead(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     CompletableFuture<AppendResult> waiting = broker.send(ORDERS, ALL, "one");
     RunningPartitions.await(
@@ -124,9 +124,9 @@ class ReplicatedPartitionTest {
     RunningPartitions.await(() -> broker.find(ORDERS).role().isr().size() == 2);
   }
 
-  /** Only a follower that fetches a partition is asked back into its ISR. */
+  /** A follower rejoins the ISR only by fetching the partition. */
   @Test
-  void whoRestsWhileItIsTakenOutOfTheIsrIsWoken() throws Exception {
+  void isrShrinkWakesParkedFollower() throws Exception {
     broker.lead(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     RunningPartitions.await(
@@ -143,13 +143,13 @@ class ReplicatedPartitionTest {
 
     out.whenDone().accept(new IsrAnswer.Written(SELF, 1, List.of(SELF), false, 1));
     RunningPartitions.await(() -> woken.get() == 1);
-    rest(8, woken); // as it may have decided before it heard of that
+    rest(8, woken); // a follower outside the ISR is woken again at once
     assertEquals(2, woken.get());
   }
 
-  /** Or an append with acks=all would wait for that fetch to end by itself. */
+  /** Otherwise an acks=all append would wait for the follower's fetch to time out. */
   @Test
-  void whoRestsWhileTheLogsStartMovesIsStillWokenByTheNextRecord() throws Exception {
+  void parkedFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
     broker.lead(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     fetch(8, 1);
@@ -196,13 +196,14 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void aNewDiskIsFilledByOthersAndNeverEmptiesThem() throws Exception {
+  void replicaOnReplacedDiskDoesNotLeadWithEmptyLog() throws Exception {
     broker.directories.takeIdentity(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
-    // The controller that made it may have died before it told anybody that it was new.
+    // A new partition may arrive without isNew after a controller failover.
     assertEquals(ErrorCode.NONE, broker.lead(new TopicPartition("made", 0), 4, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ORDERS, 4, both, both));
-    // What a controller makes of that: nobody leads. If that were taken, it would be led next.
+    // The controller then leaves the partition leaderless. Creating the log now would let it become
+    // leader next.
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.decide(ORDERS, -1, 5, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ORDERS, 6, both, both));
     assertEquals(ErrorCode.NONE, broker.lead(new TopicPartition("alone", 0), 4));
@@ -212,9 +213,12 @@ class ReplicatedPartitionTest {
     assertEquals(ErrorCode.NONE, broker.lead(ORDERS, 4, both, both));
   }
 
-  /** To elect another, or to begin anew, would lose the records that the other has. */
+  /**
+   * An error would prompt the operator to force a leader, which would lose the other replica's
+   * records.
+   */
   @Test
-  void nobodyIsAskedToActWhileANewDiskWaitsForAnotherInSync() {
+  void logsOnlyWarningWhileReplacedDiskWaitsForIsrMember() {
     broker.directories.takeIdentity(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(Partitions.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -232,7 +236,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void aNewDiskFollowsWhoeverLeadsAndMayLeadAfterwards() {
+  void replicaOnReplacedDiskMayLeadAfterFollowing() {
     broker.directories.takeIdentity(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
     assertEquals(ErrorCode.NONE, broker.decide(ORDERS, 8, 4, List.of(8), both));
@@ -240,7 +244,7 @@ class ReplicatedPartitionTest {
   }
 
   @Test
-  void deletedRecordsAreGoneOnceNoReplicaHasThem() {
+  void deleteRecordsCompletesOnceAllReplicasAdvanceLogStart() {
     broker.lead(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ALL, "one");
     broker.send(ORDERS, ALL, "two");
@@ -256,9 +260,12 @@ class ReplicatedPartitionTest {
     assertEquals("NONE 1", RunningPartitions.await(deleted));
   }
 
-  /** Else a consumer would be sent from one to the other and back, and never reset its offset. */
+  /**
+   * Otherwise a consumer would be redirected back and forth between replicas and never reset its
+   * offset.
+   */
   @Test
-  void consumersAreSentElsewhereOnlyForWhatIsThere() {
+  void offsetIsReadableOnAllIsrOnlyWithinCommonRange() {
     broker.lead(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ALL, "one");
     broker.send(ORDERS, ALL, "two");
@@ -276,7 +283,7 @@ class ReplicatedPartitionTest {
   private Asked next() throws InterruptedException {
     Asked next = asked.poll(20, TimeUnit.SECONDS);
     if (next == null) {
-      throw new AssertionError("nothing was asked for within 20 s");
+      throw new AssertionError("no ISR change was submitted within 20 s");
     }
     return next;
   }
@@ -290,9 +297,9 @@ class ReplicatedPartitionTest {
     return new FollowerFetch(follower, -1, leaderEpoch, offset, 0);
   }
 
-  /** Else a broker that was deposed would ask for every partition that it led, for ever. */
+  /** Otherwise a former leader would retry its ISR changes forever. */
   @Test
-  void whoLeadsNoMoreAsksForNothing() throws Exception {
+  void formerLeaderStopsRetryingIsrChange() throws Exception {
     List<Integer> both = List.of(SELF, 8);
     broker.lead(ORDERS, 1, List.of(SELF), both);
     fetch(8, 0);

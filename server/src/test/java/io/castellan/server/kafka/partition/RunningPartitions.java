@@ -33,8 +33,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * The partitions of a broker without the broker: log directories, lanes, and a mover. Checkpoints
- * are written when a log leaves its directory, and at the end.
+ * A test fixture with a replica manager, its log directories, storage lanes and log mover, but no
+ * broker. Checkpoints are written only on demand and at shutdown.
  */
 public final class RunningPartitions implements AutoCloseable {
   static final int BROKER = 7;
@@ -90,7 +90,7 @@ public final class RunningPartitions implements AutoCloseable {
     return decide(partition, BROKER, epoch, isr, replicas);
   }
 
-  /** Tell of a decision. */
+  /** Applies a LeaderAndIsr partition state and returns the result. */
   ErrorCode decide(
       TopicPartition partition, int leader, int epoch, List<Integer> isr, List<Integer> replicas) {
     return await(
@@ -105,7 +105,7 @@ public final class RunningPartitions implements AutoCloseable {
     return found;
   }
 
-  /** The partition itself; on its lane. */
+  /** Returns the partition object. Must be called on its lane. */
   Partition hosted(TopicPartition partition) {
     for (StorageLane owner : partitions.storageLanes()) {
       if (owner.lane() == find(partition).lane()) {
@@ -114,7 +114,7 @@ public final class RunningPartitions implements AutoCloseable {
         return hosted.partition();
       }
     }
-    throw new AssertionError("no lane has " + partition);
+    throw new AssertionError("no storage lane hosts " + partition);
   }
 
   public AppendResult append(TopicPartition partition, String... values) {
@@ -125,7 +125,7 @@ public final class RunningPartitions implements AutoCloseable {
     return send(partition, (short) 1, values);
   }
 
-  /** Do something on the lane of a partition, and wait for it. */
+  /** Runs a task on a partition's lane and waits for it. */
   void onLaneOf(TopicPartition partition, Runnable task) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     find(partition)
@@ -160,7 +160,7 @@ public final class RunningPartitions implements AutoCloseable {
     return outcome;
   }
 
-  /** All values of a partition, in their order. */
+  /** Returns all record values of a partition in offset order. */
   List<String> values(TopicPartition partition) {
     return LogContents.values(find(partition).view());
   }
@@ -170,7 +170,7 @@ public final class RunningPartitions implements AutoCloseable {
     moverLane.execute(task);
   }
 
-  /** Let the mover do the next things that it would do at once. */
+  /** Waits for the mover's lane to run its queued tasks the given number of times. */
   void awaitMover(int turns) {
     for (int i = 0; i < turns; i++) {
       CompletableFuture<Void> turn = new CompletableFuture<>();
@@ -186,7 +186,7 @@ public final class RunningPartitions implements AutoCloseable {
   static void await(BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
     while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < deadline, "did not come about within 20 s");
+      assertTrue(System.nanoTime() < deadline, "condition was not met within 20 s");
       LockSupport.parkNanos(1_000_000);
     }
   }
@@ -199,7 +199,10 @@ public final class RunningPartitions implements AutoCloseable {
     }
   }
 
-  /** The process dies: nothing is closed in an orderly way, and only the locks are given back. */
+  /**
+   * Simulates a process crash: stops the lanes and releases the directory locks without closing the
+   * logs.
+   */
   void kill() {
     moverLane.close();
     partitions.storageLanes().forEach(owner -> owner.lane().close());
@@ -217,6 +220,6 @@ public final class RunningPartitions implements AutoCloseable {
 
   void assertServes(TopicPartition partition, String value) {
     AppendResult result = append(partition, value);
-    assertEquals(ErrorCode.NONE, result.error(), () -> "refused: " + result.message());
+    assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
   }
 }

@@ -25,7 +25,7 @@ class TopicIdFileTest {
   }
 
   @Test
-  void isWrittenOnceHoweverManyAskForIt() throws Exception {
+  void writesFileOnlyOnce() throws Exception {
     TopicIdFile file = new TopicIdFile(directory, ID);
     file.write();
     assertEquals(ID, PartitionMetadata.read(directory));
@@ -36,15 +36,18 @@ class TopicIdFileTest {
   }
 
   @Test
-  void doesNotBringADeletedLogBack() {
+  void doesNotRecreateDeletedLogDirectory() {
     Path gone = directory.resolve("orders-3");
     new TopicIdFile(gone, ID).write();
     assertFalse(Files.exists(gone));
   }
 
-  /** A topic is deleted on a full disk and made again, while the first one's id is still due. */
+  /**
+   * A topic is deleted on a full disk and recreated while the old topic id's write is still
+   * pending.
+   */
   @Test
-  void writesNothingOnceItsLogHasGone() throws Exception {
+  void failedWriteIsNotRetriedAfterCancel() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     disk.leaveRoom(0);
     TopicIdFile file = new TopicIdFile(disk.root(), ID);
@@ -56,7 +59,7 @@ class TopicIdFileTest {
   }
 
   @Test
-  void costsATopicNothingThatIsDeletedYoung() throws Exception {
+  void cancelBeforeWriteDoesNoDiskIo() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     TopicIdFile file = new TopicIdFile(disk.root(), ID);
     file.end();
@@ -65,7 +68,7 @@ class TopicIdFileTest {
   }
 
   @Test
-  void tellsEverybodyThatItCouldNotBeWritten() throws Exception {
+  void reportsWriteFailureToEveryCaller() throws Exception {
     Files.createDirectories(directory.resolve("partition.metadata.tmp"));
     TopicIdFile file = new TopicIdFile(directory, ID);
     assertThrows(StorageException.class, file::write);

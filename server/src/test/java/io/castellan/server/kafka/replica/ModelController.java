@@ -3,7 +3,7 @@ package io.castellan.server.kafka.replica;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Who leads and who is in sync, as the state znode has it. */
+/** A model of the controller and the partition state znode: the leader and the ISR. */
 final class ModelController {
   record State(
       int leader, int leaderEpoch, int version, List<Integer> isr, List<Integer> replicas) {}
@@ -18,7 +18,7 @@ final class ModelController {
     return state;
   }
 
-  /** A broker is gone, or believed to be. */
+  /** Handles a broker that has failed or whose session has expired. */
   void onBrokerDown(int broker, List<Integer> live) {
     List<Integer> isr = new ArrayList<>(state.isr());
     if (isr.size() > 1) {
@@ -39,7 +39,7 @@ final class ModelController {
     decide(leader, state.isr());
   }
 
-  /** Another member of the ISR is to lead. */
+  /** Elects another ISR member as leader. */
   void elect(int leader) {
     decide(leader, state.isr());
   }
@@ -55,16 +55,16 @@ final class ModelController {
   }
 
   /**
-   * A leader's wish.
+   * Applies a leader's ISR change.
    *
-   * @return whether the state is now what was asked for
+   * @return true if the state now matches the request
    */
   boolean alter(IsrChange change, List<Integer> live) {
     if (change.leaderEpoch() != state.leaderEpoch()) {
       return false;
     }
     if (change.isr().equals(state.isr()) && change.partitionEpoch() == state.version() - 1) {
-      return true; // written before; its answer was lost
+      return true; // already committed by an attempt whose response was lost
     }
     if (change.partitionEpoch() != state.version() || !live.containsAll(change.isr())) {
       return false;

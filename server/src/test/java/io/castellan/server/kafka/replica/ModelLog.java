@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A log of numbers in memory. */
+/** An in-memory log of numeric records with leader epochs. */
 public final class ModelLog implements FollowedLog {
-  /** A record, and the epoch of the leader that took it. */
+  /** A record and the leader epoch in which it was appended. */
   public record Entry(int epoch, long value) {}
 
   private final List<Entry> entries = new ArrayList<>();
@@ -15,14 +15,12 @@ public final class ModelLog implements FollowedLog {
   private long highWatermark;
   private int checked;
 
-  /** All records, the first at offset 0. */
+  /** Returns all records, starting at offset 0. */
   public List<Entry> entries() {
     return entries;
   }
 
-  /**
-   * The first offset that has not been compared with what was acknowledged since it was written.
-   */
+  /** Returns the first offset that has not yet been compared with the acknowledged records. */
   int unchecked() {
     return checked;
   }
@@ -31,7 +29,7 @@ public final class ModelLog implements FollowedLog {
     checked = offset;
   }
 
-  /** A leader begins to write under an epoch, at the log's end. */
+  /** Starts a leader epoch at the log end offset. */
   public void begin(int epoch) {
     if (epoch > latestEpoch()) {
       epochs.values().removeIf(start -> start >= entries.size());
@@ -39,13 +37,13 @@ public final class ModelLog implements FollowedLog {
     }
   }
 
-  /** Writes one record. */
+  /** Appends one record. */
   public void append(Entry entry) {
     begin(entry.epoch());
     entries.add(entry);
   }
 
-  /** Removes everything from an offset on. */
+  /** Removes the records and epochs at and above an offset. */
   public void truncate(long offset) {
     while (entries.size() > offset) {
       entries.remove(entries.size() - 1);
@@ -55,7 +53,7 @@ public final class ModelLog implements FollowedLog {
     checked = Math.min(checked, entries.size());
   }
 
-  /** Sets it, at most to the log's end. */
+  /** Sets the high watermark, capped at the log end offset. */
   public void highWatermark(long offset) {
     highWatermark = Math.min(offset, entries.size());
   }

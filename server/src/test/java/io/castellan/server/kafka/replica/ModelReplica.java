@@ -2,7 +2,7 @@ package io.castellan.server.kafka.replica;
 
 import org.jspecify.annotations.Nullable;
 
-/** One broker's replica: its log survives a crash, all else does not. */
+/** A model of one broker's replica. Only its log survives a crash. */
 final class ModelReplica {
   final int id;
   final ModelLog log = new ModelLog();
@@ -13,7 +13,7 @@ final class ModelReplica {
   @Nullable FollowerSync sync;
   boolean fetching;
 
-  /** Grows with every restart: what was on its way to the process before is for nobody. */
+  /** Incremented on every crash, so that messages to the previous process are dropped. */
   int life;
 
   ModelReplica(int id, long lagLimitMs) {

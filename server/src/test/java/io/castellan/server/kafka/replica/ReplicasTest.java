@@ -22,31 +22,35 @@ class ReplicasTest {
   }
 
   @Test
-  void waitsForAReplicaThatMayHaveBeenLetIn() {
+  void highWatermarkWaitsForReplicaPendingIsrExpansion() {
     replicas.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange asked = requireNonNull(replicas.expansion(2, 10));
     assertEquals(List.of(1, 2), asked.isr());
     assertEquals(7, asked.partitionEpoch());
 
-    long later = NOW + 2 * LIMIT; // it does not count as about to join any more
+    // late enough that the follower no longer counts as caught up
+    long later = NOW + 2 * LIMIT;
     assertEquals(10, replicas.highWatermark(10, 20, 1, later));
     assertTrue(replicas.onRefused(asked, NOW));
     assertEquals(20, replicas.highWatermark(10, 20, 1, later));
   }
 
   @Test
-  void doesNotWaitForWhoHasCaughtUpAndIsRefused() {
+  void highWatermarkIgnoresCaughtUpReplicaWhoseJoinWasRejected() {
     replicas.onFetch(2, 10, 0, -1, 10, NOW);
     assertTrue(replicas.onRefused(requireNonNull(replicas.expansion(2, 10)), NOW));
-    replicas.onFetch(2, 12, 0, -1, 12, NOW); // its last, since it is about to stop
+    replicas.onFetch(2, 12, 0, -1, 12, NOW); // its last fetch before it shuts down
     assertEquals(20, replicas.highWatermark(10, 20, 1, NOW));
 
     requireNonNull(replicas.expansion(2, 12));
-    assertEquals(12, replicas.highWatermark(12, 20, 1, NOW), "now it may be let in");
+    assertEquals(
+        12,
+        replicas.highWatermark(12, 20, 1, NOW),
+        "the follower counts again while its ISR expansion is pending");
   }
 
   @Test
-  void believesNoRefusalWhileAnEarlierRequestCanArrive() {
+  void ignoresRejectionWhileEarlierRequestMayArrive() {
     replicas.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange asked = requireNonNull(replicas.expansion(2, 10));
     replicas.onLost(NOW);
@@ -59,10 +63,10 @@ class ReplicasTest {
   }
 
   @Test
-  void doesNotWaitForeverForAReplicaThatIsRefused() {
+  void acceptsRejectionAfterMaxLagTime() {
     replicas.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange asked = requireNonNull(replicas.expansion(2, 10));
-    replicas.onLost(NOW); // with the controller, say, which was the replica itself
+    replicas.onLost(NOW); // for example, the replica was also the controller and has failed
 
     assertFalse(replicas.onRefused(asked, NOW + LIMIT - 1));
     assertTrue(replicas.onRefused(asked, NOW + LIMIT));
@@ -70,14 +74,14 @@ class ReplicasTest {
   }
 
   @Test
-  void countsNobodyAsCaughtUpBecauseTheClockIsYoung() {
+  void followerIsNotCaughtUpByDefaultWhenClockIsNearZero() {
     Replicas young = new Replicas(1, LIMIT, Membership.ALL);
     young.onLeadership(new Leadership(5, 7, List.of(1), List.of(1, 2), 0), 10, 5);
     assertEquals(10, young.highWatermark(0, 10, 1, 5));
   }
 
   @Test
-  void takesNoLateAnswerForThatToTheNextChange() {
+  void ignoresLateResponseToPreviousIsrChange() {
     replicas.onFetch(2, 10, 0, -1, 10, NOW);
     replicas.onFetch(3, 10, 0, -1, 10, NOW);
     requireNonNull(replicas.expansion(2, 10));
@@ -86,40 +90,50 @@ class ReplicasTest {
     requireNonNull(replicas.expansion(3, 10));
 
     assertFalse(replicas.onWritten(5, List.of(1, 2), 8));
-    assertEquals(10, replicas.highWatermark(10, 12, 1, NOW + 2 * LIMIT), "3 may be in sync");
+    assertEquals(
+        10,
+        replicas.highWatermark(10, 12, 1, NOW + 2 * LIMIT),
+        "replica 3 is still in the maximal ISR");
   }
 
   @Test
-  void forgetsFollowersWhenAnotherMayHaveLedMeanwhile() {
+  void resetsFollowerStateAfterSkippedLeaderEpoch() {
     lead(6, 8, List.of(1, 2));
     replicas.onFetch(2, 10, 0, -1, 10, NOW);
     assertEquals(10, replicas.highWatermark(0, 10, 1, NOW));
     lead(7, 9, List.of(1, 2));
-    assertEquals(10, replicas.highWatermark(0, 10, 1, NOW), "nobody else led");
+    assertEquals(
+        10,
+        replicas.highWatermark(0, 10, 1, NOW),
+        "consecutive leader epochs keep the follower state");
     lead(9, 11, List.of(1, 2));
-    assertEquals(0, replicas.highWatermark(0, 10, 1, NOW), "epoch 8 may have been another's");
+    assertEquals(
+        0, replicas.highWatermark(0, 10, 1, NOW), "another broker may have led in epoch 8");
   }
 
   @Test
-  void holdsTheHighWatermarkWhileTooFewAreInSync() {
+  void highWatermarkDoesNotAdvanceBelowMinIsr() {
     assertEquals(3, replicas.highWatermark(3, 10, 2, NOW));
     assertEquals(10, replicas.highWatermark(3, 10, 1, NOW));
   }
 
   @Test
-  void asksOutWhoHasNotCaughtUpForTooLong() {
+  void shrinksIsrAfterMaxLagTime() {
     lead(6, 8, List.of(1, 2, 3));
     replicas.onFetch(2, 10, 0, -1, 10, NOW);
     replicas.onFetch(3, 4, 0, -1, 10, NOW);
     assertNull(replicas.shrinkage(10, NOW + LIMIT));
     assertEquals(List.of(1, 2), requireNonNull(replicas.shrinkage(10, NOW + LIMIT + 1)).isr());
-    assertNull(replicas.shrinkage(10, NOW + LIMIT + 2), "one change at a time");
-    assertEquals(4, replicas.highWatermark(0, 10, 1, NOW + LIMIT + 2), "still in sync until then");
+    assertNull(replicas.shrinkage(10, NOW + LIMIT + 2), "only one ISR change may be pending");
+    assertEquals(
+        4,
+        replicas.highWatermark(0, 10, 1, NOW + LIMIT + 2),
+        "the lagging replica counts until the shrink is committed");
   }
 
-  /** It had all while nothing happened, and did not say so of each partition. */
+  /** The follower was caught up on an idle partition, so its fetches skipped that partition. */
   @Test
-  void whoRestedHasCaughtUpAsOfItsLastFetch() {
+  void parkedFollowerIsCaughtUpAsOfLastFetch() {
     lead(6, 8, List.of(1, 2, 3));
     replicas.onFetch(2, 10, 0, -1, 10, NOW);
     replicas.onFetch(3, 10, 0, -1, 10, NOW);
@@ -130,7 +144,7 @@ class ReplicasTest {
   }
 
   @Test
-  void hasNothingForABrokerWithoutAReplica() {
+  void rejectsFetchFromNonReplica() {
     assertFalse(replicas.onFetch(9, 0, 0, -1, 0, NOW));
   }
 

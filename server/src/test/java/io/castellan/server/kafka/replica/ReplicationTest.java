@@ -12,9 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three replicas of a partition under one seed: messages come late, out of order between any two
- * brokers, or not at all; brokers are killed and come back with their logs; leaders are deposed and
- * do not hear of it. The controller elects from the ISR only.
+ * A seeded simulation of one partition with three replicas. Messages are delayed, reordered and
+ * dropped; brokers crash and restart with their logs; leaders are replaced without noticing. The
+ * controller elects only from the ISR.
  */
 class ReplicationTest {
   private static final int SEEDS = 1_000;
@@ -23,7 +23,7 @@ class ReplicationTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void losesNoAcknowledgedRecordWhileAReplicaInSyncIsLeft(boolean truncatesOnFetch) {
+  void losesNoAcknowledgedRecordWithCleanElections(boolean truncatesOnFetch) {
     Coverage seen = new Coverage();
     for (long seed = 0; seed < SEEDS; seed++) {
       new World(seed, truncatesOnFetch, seen).run();
@@ -38,7 +38,7 @@ class ReplicationTest {
   }
 
   @Test
-  void catchesUpOnceAllIsCalm() {
+  void replicasConvergeAfterFaultsStop() {
     for (long seed = 0; seed < SEEDS; seed++) {
       World world = new World(seed, true, new Coverage());
       world.run();
@@ -118,9 +118,17 @@ class ReplicationTest {
       for (ModelReplica broker : brokers) {
         assertTrue(
             broker.log.entries().equals(leader.log.entries()) && broker.log.highWatermark() > 0,
-            () -> "seed " + seed + ": " + broker.id + " did not catch up, " + controller.state());
+            () ->
+                "seed "
+                    + seed
+                    + ": "
+                    + broker.id
+                    + " did not catch up with the leader, "
+                    + controller.state());
       }
-      assertTrue(controller.state().isr().size() == 3, () -> "seed " + seed + ": ISR not full");
+      assertTrue(
+          controller.state().isr().size() == 3,
+          () -> "seed " + seed + ": not all replicas rejoined the ISR");
     }
 
     private void turn() {
@@ -146,7 +154,7 @@ class ReplicationTest {
         controller.onBrokerUp(live());
         announce();
       } else if (dice < 18) {
-        believedDown(any); // its session expired while it lives
+        believedDown(any); // the ZooKeeper session expires although the broker is alive
       } else if (dice < 22 && controller.state().isr().contains(any.id) && any.alive) {
         seen.elections++;
         controller.elect(any.id);
@@ -167,7 +175,8 @@ class ReplicationTest {
     private void announce() {
       ModelController.State state = controller.state();
       for (ModelReplica broker : brokers) {
-        int life = broker.life; // a decision names the registration that it is meant for (KIP-380)
+        // a LeaderAndIsr request carries the target's broker epoch (KIP-380)
+        int life = broker.life;
         send(
             broker,
             () -> {
@@ -198,7 +207,9 @@ class ReplicationTest {
       FollowerSync.Step step = sync.next();
       if (step instanceof FollowerSync.Truncate cut) {
         seen.truncated++;
-        assertTrue(cut.committed() == 0, () -> "seed " + seed + ": cuts what is committed");
+        assertTrue(
+            cut.committed() == 0,
+            () -> "seed " + seed + ": the follower truncated committed records");
         follower.log.truncate(cut.offset());
         sync.onDone();
         return;
@@ -234,7 +245,12 @@ class ReplicationTest {
         if (end.endOffset() == EpochEnd.UNDEFINED_OFFSET
             || end.epoch() < fetch.lastEpoch()
             || end.endOffset() < fetch.offset()) {
-          reply(follower, life, sync, () -> assertTrue(sync.onDiverging(end), "no progress"));
+          reply(
+              follower,
+              life,
+              sync,
+              () ->
+                  assertTrue(sync.onDiverging(end), "a diverging epoch must lead to a truncation"));
           return;
         }
       }
@@ -345,7 +361,10 @@ class ReplicationTest {
       return live;
     }
 
-    /** What a replica in sync has been seen to have stays checked until its log is cut. */
+    /**
+     * Asserts that every ISR member has all acknowledged records. Verified offsets are checked
+     * again only after a truncation.
+     */
     private void check() {
       for (int member : controller.state().isr()) {
         ModelReplica replica = brokers.get(member);
@@ -354,7 +373,14 @@ class ReplicationTest {
           boolean kept = i < entries.size() && entries.get(i).value() == acknowledged.get(i);
           int at = i;
           assertTrue(
-              kept, () -> "seed " + seed + ": replica " + member + " in sync lacks offset " + at);
+              kept,
+              () ->
+                  "seed "
+                      + seed
+                      + ": replica "
+                      + member
+                      + " is in the ISR but lacks acknowledged offset "
+                      + at);
         }
         replica.log.checkedTo(acknowledged.size());
       }

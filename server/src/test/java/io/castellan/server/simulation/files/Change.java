@@ -1,35 +1,35 @@
 package io.castellan.server.simulation.files;
 
 /**
- * A change of what is on a disk, or the promise that a change stays. Files and directories go by
- * numbers, which stay when they are renamed; 0 is the root.
+ * One entry of the file journal: a modification or an fsync. Files and directories are identified
+ * by inode-like numbers that survive renames; 0 is the root.
  */
 sealed interface Change {
-  /** Bytes of a file. */
+  /** A write of bytes to a file. */
   record Write(int file, long position, byte[] bytes) implements Change {}
 
-  /** A file is cut. */
+  /** A truncation of a file. */
   record Truncate(int file, long size) implements Change {}
 
-  /** What a file holds stays. */
+  /** An fsync that makes a file's content durable. */
   record Force(int file) implements Change {}
 
   /**
-   * What a file holds was to stay, and that has failed: as Linux does it, whatever has not been
-   * written by now never will be, unless it changes again, and is only shown.
+   * A failed fsync. As on Linux, the dirty pages stay readable but are never written unless they
+   * are modified again.
    */
   record FailedForce(int file) implements Change {}
 
-  /** The names in a directory stay. */
+  /** An fsync that makes a directory's entries durable. */
   record ForceDirectory(int directory) implements Change {}
 
-  /** A change of names, which is there or not, as a whole. */
+  /** An atomic change to directory entries. */
   sealed interface OfNames extends Change {
-    /** Whether it concerns a directory. */
+    /** Returns true if the change affects this directory. */
     boolean touches(int directory);
   }
 
-  /** A name for a new file or directory. */
+  /** The creation of a file or directory. */
   record Enter(int directory, String name, int node, boolean isDirectory) implements OfNames {
     @Override
     public boolean touches(int other) {
@@ -37,7 +37,7 @@ sealed interface Change {
     }
   }
 
-  /** A name goes. */
+  /** The removal of a directory entry. */
   record Remove(int directory, String name) implements OfNames {
     @Override
     public boolean touches(int other) {
@@ -45,7 +45,7 @@ sealed interface Change {
     }
   }
 
-  /** A name becomes another, in place of what may have that one. */
+  /** A rename, which replaces any existing entry with the new name. */
   record Rename(int fromDirectory, String from, int toDirectory, String to) implements OfNames {
     @Override
     public boolean touches(int other) {

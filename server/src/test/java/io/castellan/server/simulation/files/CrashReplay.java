@@ -12,15 +12,15 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 
 /**
- * Goes through a {@link FileJournal} again, change by change, and makes the directory that a crash
- * at the moment would have left. One thread at a time.
+ * Replays a {@link FileJournal} and reconstructs the directory that a crash at each point would
+ * leave. Not thread-safe.
  *
  * <pre>{@code
  * CrashReplay replay = new CrashReplay(disk.journal());
- * for (int moment = disk.journal().beginning(); moment <= disk.journal().now(); moment++) {
- *   replay.advanceTo(moment);
- *   replay.afterPowerCut(seed, Files.createDirectory(scratch.resolve("at-" + moment)));
- *   // open the store in it: what was promised before the moment must be there
+ * for (int point = disk.journal().beginning(); point <= disk.journal().now(); point++) {
+ *   replay.advanceTo(point);
+ *   replay.afterPowerLoss(seed, Files.createDirectory(scratch.resolve("at-" + point)));
+ *   // open the store there: everything acknowledged before this point must be present
  * }
  * }</pre>
  */
@@ -32,30 +32,30 @@ public final class CrashReplay {
   private final List<Change.OfNames> unforced = new ArrayList<>();
   private int moment;
 
-  /** At the journal's beginning, with all changes that it has by now before it. */
+  /** Creates a replay of the changes recorded so far, positioned at the journal's beginning. */
   public CrashReplay(FileJournal journal) {
     this.changes = journal.changes();
     advanceTo(journal.beginning());
   }
 
-  /** The moment it is at. */
+  /** Returns the current crash point, which is the number of changes applied. */
   public int moment() {
     return moment;
   }
 
-  /** The last moment that it can go to. */
+  /** Returns the last crash point. */
   public int end() {
     return changes.size();
   }
 
   /**
-   * Goes on.
+   * Applies the changes up to a crash point.
    *
-   * @param to the moment, no earlier than the present one
+   * @param to the target, which must not be before the current crash point
    */
   public void advanceTo(int to) {
     if (to < moment) {
-      throw new IllegalArgumentException("moment: " + to + " (expected: >= " + moment + ")");
+      throw new IllegalArgumentException("crash point: " + to + " (expected: >= " + moment + ")");
     }
     while (moment < to) {
       apply(changes.get(moment++));
@@ -93,14 +93,14 @@ public final class CrashReplay {
     return files.computeIfAbsent(file, unknown -> new FileImage());
   }
 
-  /** How a file's content gets into a directory. */
+  /** Writes a file image to a real file. */
   @FunctionalInterface
   private interface Copier {
     void copy(FileImage image, Path target) throws IOException;
   }
 
   /**
-   * Makes the directory as it is when the process is killed: what was written is there.
+   * Reconstructs the directory after a process kill, which preserves everything written.
    *
    * @param target an empty directory
    */
@@ -108,16 +108,16 @@ public final class CrashReplay {
     restore(names, 0, target, FileImage::copyTo);
   }
 
-  /** Makes the directory with what was forced, and nothing else. */
+  /** Reconstructs the directory after a power loss that preserves only fsynced data. */
   public void afterPowerCut(Path target) throws IOException {
     restore(forcedNames, 0, target, FileImage::copyForcedTo);
   }
 
   /**
-   * Makes the directory with what was forced and some of the rest: of the pages any, of the changes
-   * of names a beginning.
+   * Reconstructs the directory after a power loss that also preserves random unsynced pages and a
+   * random prefix of the unsynced directory changes.
    *
-   * @param seed from which chance follows
+   * @param seed the seed for those choices
    */
   public void afterPowerCut(long seed, Path target) throws IOException {
     RandomGenerator random = new Random(seed);

@@ -10,7 +10,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 
-/** A channel to a directory of a {@link FaultyDisk}: it can be forced and closed. */
+/** A channel to a directory of a {@link FaultyDisk}. It supports only fsync and close. */
 final class FaultyDirectoryChannel extends FileChannel {
   private final FaultyDisk disk;
   private final Path path;

@@ -8,23 +8,25 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * A directory whose disk counts what is asked of it, fails on order, runs full on order, and keeps
- * a journal of every change. Any thread.
+ * Wraps a directory in a simulated disk that counts operations, injects failures and disk-full
+ * errors, and journals every change. Thread-safe.
  *
  * <pre>{@code
  * FaultyDisk disk = FaultyDisk.over(temporaryDirectory);
- * disk.failNth(3, FileOperation.of(Kind.FORCE, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
+ * disk.failNth(3, FileOperation.of(Kind.FSYNC, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
  * SomeStore store = SomeStore.open(disk.root());
  * }</pre>
  */
 public final class FaultyDisk {
-  /** What Linux says for ENOSPC. */
+  /** Linux's error text for ENOSPC. */
   public static final String NO_SPACE = "No space left on device";
 
-  /** What Linux says for EIO. */
+  /** Linux's error text for EIO. */
   public static final String INPUT_OUTPUT_ERROR = "Input/output error";
 
-  /** Something that fails; {@code left} is how many more that match before it does. */
+  /**
+   * An injected fault; {@code remaining} is the number of matching operations that succeed first.
+   */
   private static final class Fault {
     final Predicate<FileOperation> which;
     final String reason;
@@ -54,56 +56,56 @@ public final class FaultyDisk {
   }
 
   /**
-   * A disk that holds a directory and everything in it, all of which counts as forced.
+   * Wraps a directory, whose existing contents count as fsynced.
    *
-   * @param directory of the default file system
+   * @param directory a directory on the default file system
    */
   public static FaultyDisk over(Path directory) throws IOException {
     return new FaultyDisk(directory);
   }
 
-  /** The directory, as a path that leads through this disk. */
+  /** Returns the directory as a path whose operations go through this disk. */
   public Path root() {
     return fileSystem.wrap(directory);
   }
 
-  /** Everything that has changed so far. */
+  /** Returns the journal of all changes. */
   public FileJournal journal() {
     return journal;
   }
 
   /**
-   * Lets every operation fail that matches, from now until {@link #heal}.
+   * Fails every matching operation until {@link #heal}.
    *
-   * @param reason the text of the {@link IOException}
+   * @param reason the message of the {@link IOException}
    */
   public synchronized void failWhen(Predicate<FileOperation> which, String reason) {
     faults.add(new Fault(which, reason, false, 0));
   }
 
   /**
-   * Lets one operation fail.
+   * Fails one matching operation.
    *
-   * @param n which one of those that match from now on, from 1
+   * @param n which match to fail, counting from 1
    */
   public synchronized void failNth(int n, Predicate<FileOperation> which, String reason) {
     faults.add(new Fault(which, reason, true, n - 1));
   }
 
-  /** Lets every operation that matches take until {@link #heal}, as a disk that does not answer. */
+  /** Blocks every matching operation until {@link #heal}, like an unresponsive disk. */
   public synchronized void hangWhen(Predicate<FileOperation> which) {
     hanging = which;
   }
 
   /**
-   * Leaves room for so many bytes; then writing fails for want of space, after as much has been
-   * written as fits. What is deleted or cut makes room again.
+   * Limits the free space. A write that exceeds it writes what fits and then fails with ENOSPC.
+   * Deleting or truncating files frees space.
    */
   public synchronized void leaveRoom(long bytes) {
     room = bytes;
   }
 
-  /** Lets nothing fail or hang any more, and gives room without end. */
+  /** Removes all faults, hangs and space limits. */
   public synchronized void heal() {
     faults.clear();
     room = Long.MAX_VALUE;
@@ -111,17 +113,17 @@ public final class FaultyDisk {
     notifyAll();
   }
 
-  /** What was asked so far, in order; what has failed included. */
+  /** Returns all operations so far in order, including failed ones. */
   public synchronized List<FileOperation> operations() {
     return List.copyOf(operations);
   }
 
-  /** How many operations there were that match. */
+  /** Returns the number of matching operations so far. */
   public synchronized long count(Predicate<FileOperation> which) {
     return operations.stream().filter(which).count();
   }
 
-  /** Forgets the operations so far; the journal stands. */
+  /** Clears the recorded operations, but not the journal. */
   public synchronized void forgetOperations() {
     operations.clear();
   }
@@ -130,7 +132,7 @@ public final class FaultyDisk {
     return fileSystem;
   }
 
-  /** An operation is about to be carried out. */
+  /** Records an operation before it runs and applies any matching fault. */
   synchronized void onOperation(FileOperation.Kind kind, Path real, long bytes) throws IOException {
     FileOperation operation = new FileOperation(kind, fileSystem.wrap(real), bytes);
     operations.add(operation);
@@ -139,7 +141,7 @@ public final class FaultyDisk {
         wait();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("while the disk did not answer");
+        throw new InterruptedIOException("interrupted during a simulated disk hang");
       }
     }
     for (Fault fault : List.copyOf(faults)) {
@@ -152,7 +154,7 @@ public final class FaultyDisk {
     }
   }
 
-  /** A file is to grow: returns by how many bytes it may, from 0 on. */
+  /** Allocates space for a growing file and returns the number of bytes granted, possibly 0. */
   synchronized long takeRoom(long bytes) {
     long taken = Math.min(bytes, room);
     if (room != Long.MAX_VALUE) {

@@ -48,7 +48,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void behavesAsAnyOtherDirectory() throws IOException {
+  void behavesLikeRegularDirectory() throws IOException {
     Path root = disk().root();
     Path directory = Files.createDirectories(root.resolve("a/b"));
     Files.writeString(directory.resolve("file"), "one\ntwo\n");
@@ -64,7 +64,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void keepsOfAFileWhatWasForced() throws IOException {
+  void powerLossKeepsFsyncedContent() throws IOException {
     FaultyDisk disk = disk();
     Path file = disk.root().resolve("log");
     try (FileChannel channel =
@@ -90,7 +90,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void losesANameWhoseDirectoryWasNotForced() throws IOException {
+  void powerLossRevertsRenameWithoutDirectoryFsync() throws IOException {
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("old"), "content");
     forceDirectory(disk.root());
@@ -106,7 +106,7 @@ class FaultyDiskTest {
     for (long seed = 0; seed < 50; seed++) {
       Path torn = restored("torn-" + seed);
       replay.afterPowerCut(seed, torn);
-      assertEquals(1, names(torn).size(), "a rename by half, seed " + seed);
+      assertEquals(1, names(torn).size(), "a rename must be atomic, seed " + seed);
     }
     forceDirectory(disk.root());
     replay = new CrashReplay(disk.journal());
@@ -117,7 +117,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void failsOnOrder() throws IOException {
+  void failsNthMatchingOperation() throws IOException {
     FaultyDisk disk = disk();
     disk.failNth(2, FileOperation.of(Kind.WRITE, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
     Path file = disk.root().resolve("0.log");
@@ -130,7 +130,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void runsFullAndHasRoomAgain() throws IOException {
+  void failsWritesWhenFullUntilSpaceIsFreed() throws IOException {
     FaultyDisk disk = disk();
     Path file = disk.root().resolve("file");
     disk.leaveRoom(4);
@@ -143,7 +143,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void restoresTheBeginning() throws IOException {
+  void replayStartsFromInitialContents() throws IOException {
     Files.createDirectory(real.resolve("d"));
     Files.writeString(real.resolve("d/file"), "before");
     FaultyDisk disk = disk();

@@ -21,8 +21,10 @@ final class FaultyFileChannel extends FileChannel {
   private final FileChannel real;
 
   /**
-   * @param path the file's at the time of opening
-   * @param file its number in the journal, which stays when it is renamed
+   * Creates a channel.
+   *
+   * @param path the file's path when it was opened
+   * @param file the file's number in the journal, which survives renames
    */
   FaultyFileChannel(FaultyDisk disk, Path path, int file, FileChannel real) {
     this.disk = disk;
@@ -31,7 +33,10 @@ final class FaultyFileChannel extends FileChannel {
     this.real = real;
   }
 
-  /** Its present name, so that faults are found by it; the first one if it has been deleted. */
+  /**
+   * Returns the file's current path for matching faults, or its original path if it has been
+   * deleted.
+   */
   private Path name() {
     Path now = disk.journal().pathOf(file);
     return now == null ? path : now;
@@ -161,7 +166,8 @@ final class FaultyFileChannel extends FileChannel {
 
   @Override
   public MappedByteBuffer map(MapMode mode, long position, long size) {
-    throw new UnsupportedOperationException("mapping: its writes could not be seen");
+    throw new UnsupportedOperationException(
+        "Memory mapping is not supported, because its writes would bypass the journal");
   }
 
   @Override

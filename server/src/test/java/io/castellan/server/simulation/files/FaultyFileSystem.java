@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The default file system, as seen through a {@link FaultyDisk}. */
+/** A wrapper around the default file system that routes operations through a {@link FaultyDisk}. */
 final class FaultyFileSystem extends FileSystem {
   private final FileSystem real = FileSystems.getDefault();
   private final FaultyProvider provider;
@@ -32,7 +32,7 @@ final class FaultyFileSystem extends FileSystem {
 
   @Override
   public void close() {
-    throw new UnsupportedOperationException("closing a faulty disk");
+    throw new UnsupportedOperationException("A FaultyDisk file system cannot be closed");
   }
 
   @Override
@@ -85,6 +85,6 @@ final class FaultyFileSystem extends FileSystem {
 
   @Override
   public WatchService newWatchService() {
-    throw new UnsupportedOperationException("watching a faulty disk");
+    throw new UnsupportedOperationException("FaultyDisk does not support watch services");
   }
 }

@@ -11,7 +11,9 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import org.jspecify.annotations.Nullable;
 
-/** A path of the default file system, and the disk that it leads through. */
+/**
+ * A wrapper around a default file system path that routes operations through a {@link FaultyDisk}.
+ */
 final class FaultyPath implements Path {
   private final FaultyFileSystem fileSystem;
   private final Path real;
@@ -21,7 +23,7 @@ final class FaultyPath implements Path {
     this.real = real;
   }
 
-  /** The path of the default file system that this one stands for. */
+  /** Returns the underlying default file system path. */
   static Path realOf(Path path) {
     return path instanceof FaultyPath faulty ? faulty.real : path;
   }
@@ -117,13 +119,13 @@ final class FaultyPath implements Path {
   @Override
   public File toFile() {
     throw new UnsupportedOperationException(
-        real + ": a File would lead past the faults and the journal; use Files");
+        real + ": toFile() would bypass fault injection and the journal; use Files instead");
   }
 
   @Override
   public WatchKey register(
       WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers) {
-    throw new UnsupportedOperationException("watching a faulty disk");
+    throw new UnsupportedOperationException("FaultyDisk does not support watch services");
   }
 
   @Override

@@ -25,8 +25,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what is asked of the paths of a {@link FaultyDisk}: counted, refused or done, and
- * noted.
+ * Performs the file operations of a {@link FaultyDisk}: counts each, applies faults, delegates it
+ * and journals the change.
  */
 final class FaultyProvider extends FileSystemProvider {
   private final FaultyFileSystem fileSystem;
@@ -48,7 +48,7 @@ final class FaultyProvider extends FileSystemProvider {
 
   @Override
   public FileSystem newFileSystem(URI uri, Map<String, ?> env) {
-    throw new UnsupportedOperationException("a faulty disk by its address");
+    throw new UnsupportedOperationException("A FaultyDisk cannot be created from a URI");
   }
 
   @Override
@@ -90,7 +90,7 @@ final class FaultyProvider extends FileSystemProvider {
   }
 
   @Override
-  @SuppressWarnings("StreamResourceLeak") // it is closed with the stream that wraps it
+  @SuppressWarnings("StreamResourceLeak") // closed by the wrapping stream
   public DirectoryStream<Path> newDirectoryStream(
       Path dir, DirectoryStream.Filter<? super Path> filter) throws IOException {
     disk.onOperation(Kind.LIST, real(dir), 0);
@@ -138,7 +138,8 @@ final class FaultyProvider extends FileSystemProvider {
 
   @Override
   public void copy(Path source, Path target, CopyOption... options) {
-    throw new UnsupportedOperationException("copying a file in one step: no disk does");
+    throw new UnsupportedOperationException(
+        "FaultyDisk does not support Files.copy, because a copy is not atomic on a real disk");
   }
 
   @Override

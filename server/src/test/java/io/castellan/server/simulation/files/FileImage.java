@@ -12,8 +12,7 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * What a file holds, and what it would still hold if the power were cut. A page that is absent is
- * zeros.
+ * The current and the fsynced content of a simulated file, by page. A missing page reads as zeros.
  */
 final class FileImage {
   private static final int PAGE_BYTES = 4096;
@@ -75,19 +74,19 @@ final class FileImage {
     dirty.clear();
   }
 
-  /** Writes the file as it is. */
+  /** Writes the current content to a real file. */
   void copyTo(Path target) throws IOException {
     write(target, pages, size);
   }
 
-  /** Writes the file with what was forced, and nothing else. */
+  /** Writes only the fsynced content to a real file. */
   void copyForcedTo(Path target) throws IOException {
     write(target, forcedPages, forcedSize);
   }
 
   /**
-   * Writes the file with what was forced and, by chance, some of the rest: pages in any order, and
-   * any of the sizes that it may have had.
+   * Writes the fsynced content and a random subset of the dirty pages, with a random size between
+   * the fsynced and the current one.
    */
   void copyTornTo(Path target, RandomGenerator random) throws IOException {
     long tornSize = size;
@@ -101,7 +100,8 @@ final class FileImage {
           };
     }
     Map<Long, byte[]> torn = new HashMap<>(forcedPages);
-    int kept = random.nextInt(4); // of three pages; 3 keeps all, 0 none
+    // each dirty page survives with probability keepThirds / 3
+    int kept = random.nextInt(4);
     for (Long page : dirty) {
       if (random.nextInt(3) < kept) {
         torn.put(page, pages.getOrDefault(page, ZEROS));

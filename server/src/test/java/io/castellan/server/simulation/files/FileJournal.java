@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every change that a {@link FaultyDisk} has seen, in order, from a beginning that counts as
- * forced. A moment is a number: how many changes there were. Any thread.
+ * The ordered record of every change to a {@link FaultyDisk}, starting from initial contents that
+ * count as fsynced. A crash point is a number of changes. Thread-safe.
  */
 public final class FileJournal {
   private final Path root;
@@ -48,22 +48,22 @@ public final class FileJournal {
     onForceDirectory(directory);
   }
 
-  /** The moment: how many changes there were. */
+  /** Returns the current crash point, which is the number of changes so far. */
   public synchronized int now() {
     return changes.size();
   }
 
-  /** The first moment, at which everything there was counts as forced. */
+  /** Returns the first crash point, at which all initial contents are fsynced. */
   public int beginning() {
     return beginning;
   }
 
-  /** The changes up to now. */
+  /** Returns a copy of the changes so far. */
   synchronized List<Change> changes() {
     return List.copyOf(changes);
   }
 
-  /** The number of the file or directory that has a path. */
+  /** Returns the number of the file or directory at a path. */
   synchronized int fileAt(Path path) {
     int node = 0;
     for (Path name : root.relativize(path)) {
@@ -72,14 +72,14 @@ public final class FileJournal {
       }
       Integer next = names.find(node, name.toString());
       if (next == null) {
-        throw new IllegalArgumentException(path + ": unknown to the journal of " + root);
+        throw new IllegalArgumentException(path + ": not found in the journal of " + root);
       }
       node = next;
     }
     return node;
   }
 
-  /** The present path of a file; null if it has none. */
+  /** Returns a file's current path, or null if it has been deleted. */
   synchronized @Nullable Path pathOf(int file) {
     return paths.get(file);
   }

@@ -4,41 +4,41 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 
 /**
- * Something that was asked of a disk.
+ * One operation on a simulated disk.
  *
- * @param kind what
- * @param path of what, as a path below the disk's root; the new name of what is renamed
- * @param bytes how many bytes are to be read or written, the new size of what is truncated, else 0
+ * @param kind the kind of operation
+ * @param path the affected path, or the new path for a rename
+ * @param bytes the length of a read or write, the new size for a truncation, otherwise 0
  */
 public record FileOperation(Kind kind, Path path, long bytes) {
-  /** What can be asked of a disk. */
+  /** The kinds of file operation. */
   public enum Kind {
-    /** A file is opened that exists. */
+    /** Opening an existing file. */
     OPEN,
-    /** A file is made. */
+    /** Creating a file. */
     CREATE,
-    /** Bytes are read. */
+    /** Reading from a file. */
     READ,
-    /** Bytes are written. */
+    /** Writing to a file. */
     WRITE,
-    /** What was written to a file is forced. */
+    /** An fsync of a file. */
     FORCE,
-    /** A file is cut. */
+    /** Truncating a file. */
     TRUNCATE,
-    /** A file or directory gets another name. */
+    /** Renaming a file or directory. */
     RENAME,
-    /** A file or directory is removed. */
+    /** Deleting a file or directory. */
     DELETE,
-    /** A directory is made. */
+    /** Creating a directory. */
     CREATE_DIRECTORY,
-    /** The names in a directory are forced. */
+    /** An fsync of a directory. */
     FORCE_DIRECTORY,
-    /** The names in a directory are read. */
+    /** Listing a directory. */
     LIST,
-    /** Sizes, times and such are read. */
+    /** Reading attributes such as the size or modification time. */
     LOOK;
 
-    /** Those that change what is on the disk, or promise that it stays so. */
+    /** Returns true for operations that modify the disk or fsync it. */
     public boolean isChange() {
       return switch (this) {
         case CREATE, WRITE, FORCE, TRUNCATE, RENAME, DELETE, CREATE_DIRECTORY, FORCE_DIRECTORY ->
@@ -48,22 +48,22 @@ public record FileOperation(Kind kind, Path path, long bytes) {
     }
   }
 
-  /** Every operation that changes something. */
+  /** Matches every operation that modifies or fsyncs the disk. */
   public static Predicate<FileOperation> changes() {
     return operation -> operation.kind().isChange();
   }
 
-  /** Every operation of a kind. */
+  /** Matches every operation of a kind. */
   public static Predicate<FileOperation> of(Kind kind) {
     return operation -> operation.kind() == kind;
   }
 
-  /** Every operation of a kind on files whose names end so. */
+  /** Matches every operation of a kind on a path with the given suffix. */
   public static Predicate<FileOperation> of(Kind kind, String nameEnd) {
     return operation -> operation.kind() == kind && operation.path().toString().endsWith(nameEnd);
   }
 
-  /** Every operation below a directory, and on it. */
+  /** Matches every operation on a directory or anything below it. */
   public static Predicate<FileOperation> below(Path directory) {
     Path real = FaultyPath.realOf(directory);
     return operation -> FaultyPath.realOf(operation.path()).startsWith(real);

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The names in all directories of a disk, and what they stand for. */
+/** The directory entries of a simulated disk, which map names to file numbers. */
 final class Names {
   private final Map<Integer, TreeMap<String, Integer>> directories = new HashMap<>();
 
@@ -21,7 +21,7 @@ final class Names {
     return directories.containsKey(node);
   }
 
-  /** The names in a directory; empty if it is none. */
+  /** Returns a directory's entries, or an empty map if it is not a directory. */
   Map<String, Integer> in(int directory) {
     return directories.getOrDefault(directory, new TreeMap<>());
   }
@@ -30,7 +30,7 @@ final class Names {
     return in(directory).get(name);
   }
 
-  /** Makes a change, unless what it begins with is not there. */
+  /** Applies a directory change. A rename or removal whose source is missing is ignored. */
   void apply(Change.OfNames change) {
     if (change instanceof Change.Enter enter) {
       if (enter.isDirectory()) {
@@ -49,7 +49,7 @@ final class Names {
   }
 
   private void put(int directory, String name, int node) {
-    // A directory whose own making is lost may yet get names, which are lost with it.
+    // A directory whose creation was lost can still get entries, which are lost with it.
     directories.computeIfAbsent(directory, unknown -> new TreeMap<>()).put(name, node);
   }
 }
