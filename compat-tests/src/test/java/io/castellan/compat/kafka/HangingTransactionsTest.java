@@ -20,17 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests hanging transactions, which no coordinator knows about (KIP-664). The broker logs them, and
- * {@code kafka-transactions.sh} finds and aborts them with the same output as on Apache Kafka
- * 3.9.2, which the full matrix also runs.
+ * Tests hanging transactions, which no coordinator knows about (KIP-664). The broker logs them, and {@code kafka-transactions.sh} finds and aborts them with the same output as on Apache Kafka 3.9.2, which the full matrix also runs.
  */
 @ExtendWith(LeakCheck.class)
 class HangingTransactionsTest {
   private static final String TOPIC = "t";
 
   /**
-   * Otherwise the broker would reject a transactional batch for a transaction that was never
-   * started.
+   * Otherwise the broker would reject a transactional batch for a transaction that was never started.
    */
   private static final List<String> UNVERIFIED =
       List.of("transaction.partition.verification.enable=false");
@@ -61,15 +58,14 @@ class HangingTransactionsTest {
             () ->
                 ours.kafka()
                     .output()
-                    .matches("(?s).*transaction hangs.*partition=t-0 producer=7 offset=2 .*"));
+                    .matches("(?s).*Hanging transaction is blocking.*partition=t-0 producerId=7 firstOffset=2 .*"));
         assertEquals(STORY, found(ours, clerk));
       }
     }
   }
 
   /**
-   * Produces two plain records, then two transactional records with three-hour-old timestamps and
-   * no transaction.
+   * Produces two plain records, then two transactional records with three-hour-old timestamps and no transaction.
    */
   private static void leave(Pair servers, Clerk clerk) throws IOException {
     clerk.createTopic(servers.bootstrap(), TOPIC, 1);

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Compares the reassignment and leader election tools on three Apache Kafka 3.9.2 brokers and on
- * three Castellan brokers. The clusters run one after the other, because six brokers would overload
- * the machine.
+ * Compares the reassignment and leader election tools on three Apache Kafka 3.9.2 brokers and on three Castellan brokers. The clusters run one after the other, because six brokers would overload the machine.
  */
 @ExtendWith(LeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class ReplicaToolsSideBySideTest {
-  /** The last release whose tools also work through ZooKeeper, and the newest release. */
+  /**
+   * The last release whose tools also work through ZooKeeper, and the newest release.
+   */
   private static final List<StockRelease> RELEASES =
       List.of(StockRelease.KAFKA_2_7_2, StockRelease.KAFKA_4_4_0);
 
@@ -77,7 +77,9 @@ class ReplicaToolsSideBySideTest {
     return stock ? cluster.startStock(id, StockRelease.KAFKA_3_9_2) : cluster.startOurs(id);
   }
 
-  /** Kills the last in-sync replica and runs an unclean election for the other one. */
+  /**
+   * Kills the last in-sync replica and runs an unclean election for the other one.
+   */
   private static void loseAndElect(ToolSession session, MixedCluster cluster, boolean stock) {
     String topic = " --topic lost";
     String unclean = "--election-type unclean --partition 0" + topic;

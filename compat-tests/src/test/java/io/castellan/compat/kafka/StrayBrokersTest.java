@@ -18,8 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a broker with a duplicate broker.id, or with the data directory of another broker or
- * cluster, exits at startup without affecting the cluster.
+ * Tests that a broker with a duplicate broker.id, or with the data directory of another broker or cluster, exits at startup without affecting the cluster.
  */
 @ExtendWith(LeakCheck.class)
 class StrayBrokersTest {
@@ -37,7 +36,7 @@ class StrayBrokersTest {
       cluster.createSpread("t", 2);
       Path stray = Files.createDirectory(directory.resolve("stray"));
       assertRefused(
-          "broker id 0: /brokers/ids/0 is held by ZooKeeper session 0x",
+          "Cannot register broker ID 0: /brokers/ids/0 is held by ZooKeeper session 0x",
           () ->
               CastellanProcess.kafka(
                   stray,

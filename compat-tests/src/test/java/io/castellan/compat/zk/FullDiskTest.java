@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Simulates a full disk by limiting the file size of a running server. */
+/**
+ * Simulates a full disk by limiting the file size of a running server.
+ */
 @ExtendWith(LeakCheck.class)
 class FullDiskTest {
   private static final String ROOT = "/load";
@@ -40,7 +42,7 @@ class FullDiskTest {
       acknowledged = createUntilItEnds(server, port, NEVER);
       assertEquals(1, server.awaitExit());
       String last = server.output().strip().lines().reduce("", (before, line) -> line);
-      assertTrue(last.contains("castellan ends, lane zk-txnlog failed"), last);
+      assertTrue(last.contains("Castellan is halting because lane zk-txnlog failed"), last);
       assertTrue(last.contains("version-2/log.") && last.contains("File too large"), last);
     }
     assertTrue(acknowledged.size() > 1000, () -> acknowledged.size() + " acknowledged");
@@ -58,13 +60,15 @@ class FullDiskTest {
       server.awaitExit();
       String output = server.output();
       assertTrue(output.contains("Failed to write a snapshot"), output);
-      assertTrue(!output.contains("castellan ends"), output);
+      assertTrue(!output.contains("Castellan is halting"), output);
     }
     assertTrue(acknowledged.size() >= 3000, () -> acknowledged.size() + " acknowledged");
     assertEquals(Set.of(), lost(directory, port, acknowledged));
   }
 
-  /** The leader exits as a standalone server does, and the other servers elect a new one. */
+  /**
+   * The leader exits as a standalone server does, and the other servers elect a new one.
+   */
   @Test
   void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
     try (Members members = new Members(directory, 3, 0, "preAllocSize=16")) {
@@ -84,7 +88,9 @@ class FullDiskTest {
     }
   }
 
-  /** Makes writes beyond the given file size fail, as on a full disk. */
+  /**
+   * Makes writes beyond the given file size fail, as on a full disk.
+   */
   private static void limitFiles(ServerProcess server, int bytes) {
     try {
       Process limit =

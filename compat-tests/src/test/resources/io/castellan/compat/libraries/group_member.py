@@ -1,6 +1,6 @@
 """librdkafka as a member of a group: BOOTSTRAP TOPIC GROUP NAME DIRECTORY [KEY=VALUE...].
 
-It tells what happens as client/GroupMembers.java does.
+It tells what happens as client/JournalingGroupConsumers.java does.
 """
 
 import os

@@ -23,8 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that no data is lost when files are deleted while the server is running, or zeroed while it
- * is down.
+ * Tests that no data is lost when files are deleted while the server is running, or zeroed while it is down.
  */
 @SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class DeletedFilesTest {
@@ -116,7 +115,7 @@ class DeletedFilesTest {
     StorageException refused =
         assertThrows(StorageException.class, () -> TestServer.start(directory, Map.of()));
     assertTrue(
-        String.valueOf(refused.getMessage()).contains("snapshots is whole"), refused::getMessage);
+        String.valueOf(refused.getMessage()).contains("no valid snapshot among the "), refused::getMessage);
   }
 
   private void zeroSnapshots() throws IOException {

@@ -17,7 +17,9 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a server whose data directory was replaced with one from another ensemble. */
+/**
+ * Tests a server whose data directory was replaced with one from another ensemble.
+ */
 @SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class StrangeHistoryTest {
   @TempDir Path directory;
@@ -39,7 +41,7 @@ class StrangeHistoryTest {
       ensemble.start(stranger);
       ensemble.await("the server with foreign data to fail", () -> ensemble.failure.get() != null);
       String why = String.valueOf(ensemble.failure.get());
-      assertTrue(why.contains("Either the directory is another ensemble's"), why);
+      assertTrue(why.contains("If this data directory belongs to another ensemble"), why);
       ensemble.stop(stranger);
       assertEquals(leader, ensemble.awaitLeader());
       try (ZooKeeper client = ensemble.client(leader)) {
@@ -49,7 +51,9 @@ class StrangeHistoryTest {
     }
   }
 
-  /** The foreign transactions have the same zxids as different transactions of this ensemble. */
+  /**
+   * The foreign transactions have the same zxids as different transactions of this ensemble.
+   */
   @Test
   void foreignDataWithSameEpochIsReplacedAfterDigestMismatch() throws Exception {
     leaveElsewhere(1, 4);
@@ -66,8 +70,7 @@ class StrangeHistoryTest {
       ensemble.awaitLeader();
       create(ensemble, leader, "/later");
       ensemble.await(
-          "the server to have the leader's znodes",
-          () -> children(ensemble, stranger).equals(children(ensemble, leader)));
+          "the server to have the leader's znodes", () -> children(ensemble, stranger).equals(children(ensemble, leader)));
       assertEquals(8, children(ensemble, stranger).size());
       assertEquals(leader, ensemble.awaitLeader());
       assertNull(ensemble.failure.get());
@@ -78,7 +81,9 @@ class StrangeHistoryTest {
     return directory.resolve("elsewhere");
   }
 
-  /** Runs a second ensemble for the given number of epochs, creating a few znodes in each. */
+  /**
+   * Runs a second ensemble for the given number of epochs, creating a few znodes in each.
+   */
   private void leaveElsewhere(int epochs, int nodes) throws Exception {
     try (TestEnsemble other = new TestEnsemble(elsewhere(), 3, 0)) {
       for (int epoch = 0; epoch < epochs; epoch++) {
@@ -121,7 +126,9 @@ class StrangeHistoryTest {
     }
   }
 
-  /** Returns the root's sorted children, or an empty list while the server is unavailable. */
+  /**
+   * Returns the root's sorted children, or an empty list while the server is unavailable.
+   */
   private static List<String> children(TestEnsemble ensemble, long id) {
     try (ZooKeeper client = ensemble.client(id)) {
       return client.getChildren("/", false).stream().sorted().toList();

@@ -22,14 +22,18 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the startup order: bind the ports, open the data files, then serve clients. */
+/**
+ * Tests the startup order: bind the ports, open the data files, then serve clients.
+ */
 @SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ZkListenerTest {
   private static final byte[] HEAD_OF_A_LOG = {
     'Z', 'K', 'L', 'G', 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0
   };
 
-  /** The port may belong to a server that is still shutting down and writing to the same log. */
+  /**
+   * The port may belong to a server that is still shutting down and writing to the same log.
+   */
   @Test
   void doesNotTouchTxnLogWhenPortIsInUse(@TempDir Path directory) throws Exception {
     try (TestServer server = TestServer.start(directory);
@@ -44,17 +48,17 @@ class ZkListenerTest {
           assertThrows(IOException.class, () -> TestServer.start(directory, samePort));
       assertTrue(
           String.valueOf(refused.getMessage())
-              .startsWith("listen: 127.0.0.1:" + other.getLocalPort()),
+              .startsWith("Cannot listen on 127.0.0.1:" + other.getLocalPort()),
           refused.getMessage());
     }
     assertArrayEquals(HEAD_OF_A_LOG, Files.readAllBytes(justBegun));
     TestServer.start(directory).close();
-    assertFalse(
-        Files.exists(justBegun),
-        "a successful start should remove the empty log, or this test proves nothing");
+    assertFalse(Files.exists(justBegun), "a successful start should remove the empty log, or this test proves nothing");
   }
 
-  /** Clients then try the next server instead of waiting for this one to replay a large log. */
+  /**
+   * Clients then try the next server instead of waiting for this one to replay a large log.
+   */
   @Test
   void closesConnectionsBeforeServingStarts() throws Exception {
     ClientPorts ports =

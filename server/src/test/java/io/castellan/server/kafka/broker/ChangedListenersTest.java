@@ -33,7 +33,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests adding, moving and removing listeners while the broker runs (KIP-226). */
+/**
+ * Tests adding, moving and removing listeners while the broker runs (KIP-226).
+ */
 class ChangedListenersTest {
   private static final ConfigResource OWN = new ConfigResource(ConfigResource.Type.BROKER, "0");
 
@@ -111,7 +113,9 @@ class ChangedListenersTest {
     awaitAddress(other, "localhost:" + port(other));
   }
 
-  /** When changes follow each other quickly, the broker may read only the last state. */
+  /**
+   * When changes follow each other quickly, the broker may read only the last state.
+   */
   @Test
   void coalescedChangesHaveSameEffectAsSeparateOnes() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + other;
@@ -145,7 +149,7 @@ class ChangedListenersTest {
               () -> set("listeners", "PLAINTEXT://127.0.0.1:" + taken.getLocalPort()));
       assertInstanceOf(InvalidRequestException.class, refused.getCause());
       String said = String.valueOf(refused.getMessage());
-      assertTrue(said.contains("listen: " + other + " ("), said);
+      assertTrue(said.contains("Cannot listen on " + other + " ("), said);
     }
     awaitAddress(broker.bootstrap(), broker.bootstrap());
   }
@@ -180,7 +184,9 @@ class ChangedListenersTest {
     }
   }
 
-  /** Waits until a client that bootstraps from the first address is given the second one. */
+  /**
+   * Waits until a client that bootstraps from the first address is given the second one.
+   */
   private static void awaitAddress(String bootstrap, String told) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     String last = "";

@@ -49,7 +49,7 @@ class LagToolTest {
               .get(1)
               .matches("quick +t-0 +1"));
       assertEquals(
-          "castellan: not told: group none: GROUP_ID_NOT_FOUND",
+          "castellan: lag unavailable for group none: GROUP_ID_NOT_FOUND",
           told(1, "--bootstrap-server", server, "--group", "none").get(1));
       commit(server, "a\nb\033[2J", 0);
       assertTrue(told(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));

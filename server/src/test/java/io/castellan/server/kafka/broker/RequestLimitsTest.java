@@ -43,9 +43,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends requests with very many entries, in each array of each API, to a broker process with a 256
- * MB heap. The full test matrix fills them up to the default limits; the normal build lowers the
- * limits to save time.
+ * Sends requests with very many entries, in each array of each API, to a broker process with a 256 MB heap. The full test matrix fills them up to the default limits; the normal build lowers the limits to save time.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RequestLimitsTest {
@@ -53,7 +51,9 @@ class RequestLimitsTest {
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
   private static final String TOPIC = SampleRequests.TOPIC;
 
-  /** Excluded APIs: their limits cannot be lowered, and the samples would fence the controller. */
+  /**
+   * Excluded APIs: their limits cannot be lowered, and the samples would fence the controller.
+   */
   private static final Set<ApiKey> CONTROL_PLANE =
       Set.of(
           ApiKey.LEADER_AND_ISR,
@@ -63,8 +63,7 @@ class RequestLimitsTest {
           ApiKey.CONTROLLED_SHUTDOWN);
 
   /**
-   * APIs that may first hit the limit on response bytes or on changes, which closes the connection
-   * without an error code.
+   * APIs that may first hit the limit on response bytes or on changes, which closes the connection without an error code.
    */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(
@@ -80,7 +79,9 @@ class RequestLimitsTest {
   private InetSocketAddress address;
   private SampleRequests samples;
 
-  /** Runs a broker until standard input is closed, and fails if a lane failed. */
+  /**
+   * Runs a broker until standard input is closed, and fails if a lane failed.
+   */
   static final class Server {
     public static void main(String[] arguments) throws Exception {
       Path dir = Path.of(arguments[0]);
@@ -155,8 +156,7 @@ class RequestLimitsTest {
   }
 
   /**
-   * Sends a request on a new connection and returns the response, or null if the broker closed the
-   * connection.
+   * Sends a request on a new connection and returns the response, or null if the broker closed the connection.
    */
   private @Nullable Record ask(ApiKey api, int version, Record request) throws IOException {
     try (WireClient client = new WireClient(address)) {
@@ -195,11 +195,7 @@ class RequestLimitsTest {
     assertEquals(
         List.of(),
         Files.readAllLines(log).stream()
-            .filter(
-                line ->
-                    line.matches(
-                        ".*(Unexpected error while handling|Failed to encode the"
-                            + " response|OutOfMemoryError).*"))
+            .filter(line -> line.matches(".*(Unexpected error while handling|error in the request handler|Failed to encode the response|cannot be written|OutOfMemoryError).*"))
             .toList());
   }
 
@@ -231,9 +227,7 @@ class RequestLimitsTest {
       Record request = flood.request(MAX_ENTRIES - 100, distinct);
       Record response = ask(flood.api(), flood.version(), request);
       if (response == null) {
-        assertTrue(
-            MAY_REACH_OTHER_LIMITS.contains(flood.api()),
-            "the connection was closed below the entry limit");
+        assertTrue(MAY_REACH_OTHER_LIMITS.contains(flood.api()), "the connection was closed below the entry limit");
       }
     }
     Record rejected = ask(flood.api(), flood.version(), flood.request(MAX_ENTRIES + 100, false));

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests altering broker configs, including values that other tools have stored in ZooKeeper. */
+/**
+ * Tests altering broker configs, including values that other tools have stored in ZooKeeper.
+ */
 final class BrokerSettingsTest {
   private final ClusterCalls calls = new ClusterCalls();
   private JoinedMember joined;
@@ -39,7 +41,9 @@ final class BrokerSettingsTest {
     calls.close();
   }
 
-  /** Tools up to Kafka 3.x read the whole config and send it back together with their change. */
+  /**
+   * Tools up to Kafka 3.x read the whole config and send it back together with their change.
+   */
   @Test
   void storedReadOnlyKeyCanBeKeptOrDeletedButNotChanged() throws Exception {
     store(Map.of("num.partitions", "16", "log.retention.ms", "never"));
@@ -81,14 +85,16 @@ final class BrokerSettingsTest {
     assertEquals(settings, stored());
     String wrong = "${file:" + file + ":never}";
     assertEquals(
-        "42 log.retention.ms: " + wrong + ": what stands there is no value for it",
+        "42 log.retention.ms: " + wrong + ": the resolved value is not valid for this key",
         alter("log.retention.ms", 0, wrong));
-    assertTrue(alter("config.providers", 1, null).contains("its provider would be gone"));
+    assertTrue(alter("config.providers", 1, null).contains("its config provider would be removed"));
     assertTrue(alter("config.providers.file.class", 1, null).contains("class: not set"));
     assertEquals(settings, stored());
   }
 
-  /** A client that may alter configs is not necessarily allowed to read the broker's files. */
+  /**
+   * A client that may alter configs is not necessarily allowed to read the broker's files.
+   */
   @Test
   void errorMessagesDoNotRevealFileContents(@TempDir Path files) throws Exception {
     Files.writeString(files.resolve("key"), "PRIVATE KEY, of this broker");
@@ -100,15 +106,12 @@ final class BrokerSettingsTest {
             "${dir:" + files + ":key}");
 
     assertEquals(
-        "42 Invalid config value for resource ConfigResource(type=BROKER, name=''):"
-            + " max.connections.per.ip.overrides: what stands elsewhere, or another value, cannot"
-            + " be used",
+        "42 Invalid config value for resource ConfigResource(type=BROKER, name=''): max.connections.per.ip.overrides: a value from a config provider, or another value, is invalid",
         replace(settings));
   }
 
   /**
-   * Returns a config whose value is a config provider reference, together with that provider's
-   * config.
+   * Returns a config whose value is a config provider reference, together with that provider's config.
    */
   private static Map<String, String> fetched(
       String provider, String type, String key, String reference) {
