@@ -10,6 +10,7 @@ import io.castellan.server.kafka.controller.ChrootProbe;
 import io.castellan.server.kafka.controller.MembershipException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.ChannelSecurity;
 import io.castellan.server.net.Transport;
 import io.castellan.server.storage.NativeLibraries;
@@ -22,9 +23,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -57,7 +56,7 @@ public final class Node implements AutoCloseable {
    */
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final CloseStack resources = new CloseStack();
   private @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable BrokerBesideMember besideMember;
 
@@ -128,9 +127,9 @@ public final class Node implements AutoCloseable {
         "Starting ZooKeeper dataDir={} clientPort={}",
         config.disk().dataDir(),
         config.listener().port());
-    Transport transport = opened(Transport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
+    Transport transport = resources.add(Transport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
     zooKeeperServer =
-        opened(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onFailure));
+        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onFailure));
   }
 
   /**
@@ -152,9 +151,9 @@ public final class Node implements AutoCloseable {
           new BrokerBesideMember(
               onDisksLost -> broker(patient, onDisksLost), BROKER_PAUSE_MS, Node::onFailure);
       broker.start();
-      this.besideMember = opened(broker);
+      this.besideMember = resources.add(broker);
     } else {
-      opened(broker(config, Node::onDisksLost));
+      resources.add(broker(config, Node::onDisksLost));
     }
   }
 
@@ -200,24 +199,7 @@ public final class Node implements AutoCloseable {
   /** Closes all started components in reverse order, continuing if one of them fails to close. */
   @Override
   public void close() {
-    // Clear the interrupt flag so that an interrupted startup is still closed completely.
-    boolean interrupted = Thread.interrupted();
-    while (!parts.isEmpty()) {
-      AutoCloseable part = parts.pop();
-      try {
-        part.close();
-      } catch (Exception e) {
-        LOG.error("Failed to close {}", part.getClass().getSimpleName(), e);
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private <T extends AutoCloseable> T opened(T part) {
-    parts.push(part);
-    return part;
+    resources.close();
   }
 
   /**

@@ -18,21 +18,22 @@ import org.jspecify.annotations.Nullable;
 public final class ApiTable {
 
   /**
-   * A registered API with its handler and statistics.
+   * An API that the broker serves.
    *
-   * @param minVersion the lowest supported version, inclusive
-   * @param maxVersion the highest supported version, inclusive
+   * @param minVersion the lowest served version, inclusive
+   * @param maxVersion the highest served version, inclusive
    * @param counts the number of requests per version
+   * @param times the request latencies
    */
   public record Served(
-      Handler<?, ?> handler,
+      ApiRoute<?, ?> route,
       short minVersion,
       short maxVersion,
       VersionCounts counts,
       AnswerTimes times) {
 
     public ApiKey api() {
-      return handler.api();
+      return route.api();
     }
 
     /** Returns the number of requests received with a supported version. */
@@ -50,31 +51,33 @@ public final class ApiTable {
 
   private final Map<ApiKey, Short> withheld = new ConcurrentHashMap<>();
 
-  /** Registers a handler for every version that the protocol module supports. */
-  public void serve(Handler<?, ?> handler) {
-    serve(handler, handler.api().minVersion(), handler.api().maxVersion());
+  /** Serves an API in every version that the protocol module can read and write. */
+  public <Q extends Record, R extends Record> void serve(
+      Class<Q> requestType, Handler<Q, R> handler) {
+    ApiRoute<Q, R> route = new ApiRoute<>(requestType, handler);
+    add(route, route.api().maxVersion());
   }
 
-  /**
-   * Registers a handler for a range of versions.
-   *
-   * @param minVersion the lowest version, inclusive
-   * @param maxVersion the highest version, inclusive
-   */
-  public void serve(Handler<?, ?> handler, int minVersion, int maxVersion) {
-    ApiKey api = handler.api();
-    if (minVersion > maxVersion || !api.serves(minVersion) || !api.serves(maxVersion)) {
+  /** Serves an API up to and including {@code maxVersion}. */
+  public <Q extends Record, R extends Record> void serve(
+      Class<Q> requestType, Handler<Q, R> handler, int maxVersion) {
+    add(new ApiRoute<>(requestType, handler), maxVersion);
+  }
+
+  private void add(ApiRoute<?, ?> route, int maxVersion) {
+    ApiKey api = route.api();
+    if (!api.serves(maxVersion)) {
       throw new IllegalArgumentException(
           String.format(
-              "Cannot register %s versions %d-%d: the protocol module supports %d-%d",
-              api, minVersion, maxVersion, api.minVersion(), api.maxVersion()));
+              "%s has no version %d; its versions are %d to %d",
+              api, maxVersion, api.minVersion(), api.maxVersion()));
     }
     Served served =
         new Served(
-            handler,
-            (short) minVersion,
+            route,
+            api.minVersion(),
             (short) maxVersion,
-            new VersionCounts(minVersion, maxVersion),
+            new VersionCounts(api.minVersion(), maxVersion),
             new AnswerTimes());
     if (table.putIfAbsent(api, served) != null) {
       throw new IllegalArgumentException(api + " already has a handler");

@@ -1,7 +1,5 @@
 package io.castellan.server.kafka;
 
-import io.castellan.kafka.protocol.ApiKey;
-
 /**
  * Handles the requests of one Kafka API. One instance serves all connections, so it holds no
  * per-request state. It is called on the connection's event loop and must not block. It may respond
@@ -13,15 +11,6 @@ import io.castellan.kafka.protocol.ApiKey;
  * @param <R> the response record
  */
 public interface Handler<Q extends Record, R extends Record> {
-
-  /** Returns the API that this handler serves. */
-  ApiKey api();
-
-  /** Returns the request class, which is also its schema. */
-  Class<Q> requestType();
-
-  /** Returns the response class, which is also its schema. */
-  Class<R> responseType();
 
   /**
    * Handles one request.

@@ -179,7 +179,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     ApiTable.Served served = table.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
       served.counts().increment(header.apiVersion());
-      dispatch(ctx, served.handler(), served.times(), header, frame);
+      dispatch(ctx, served.route(), served.times(), header, frame);
       return;
     }
     frame.release();
@@ -214,7 +214,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private <Q extends Record, R extends Record> void dispatch(
       ChannelHandlerContext ctx,
-      Handler<Q, R> handler,
+      ApiRoute<Q, R> route,
       AnswerTimes times,
       RequestHeader header,
       ByteBuf frame) {
@@ -236,14 +236,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     Q request;
     try {
-      request = context.decode(codecs.of(handler.requestType(), header.apiVersion()));
+      request = context.decode(codecs.of(route.requestType(), header.apiVersion()));
     } catch (RequestRejectedException e) {
       context.releaseFrame();
       refused |=
           Rejections.reject(
               context,
               e,
-              codecs.of(handler.responseType(), header.apiVersion()),
+              codecs.of(route.responseType(), header.apiVersion()),
               ctx.alloc(),
               replies.next());
       return;
@@ -256,7 +256,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     if (kind != null) {
       context.runsOn(kind.software());
     }
-    Codec<R> codec = codecs.of(handler.responseType(), header.apiVersion());
+    Codec<R> codec = codecs.of(route.responseType(), header.apiVersion());
     Reply reply = replies.next(context.weightBytes(), counted ? 1 : WEIGHT);
     rebalances.onRequest(ctx.channel(), header, request, reply);
     PendingAnswer<R> answer =
@@ -268,7 +268,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             times.of(request),
             ms -> hold(ctx, context.heldBy(), ms));
     try {
-      handler.handle(context, request, answer);
+      route.handler().handle(context, request, answer);
     } catch (RuntimeException bug) {
       log.error("Unexpected error while handling request=[{}]", context, bug);
       answer.close("unexpected error in the request handler");

@@ -11,6 +11,7 @@ import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.Listener;
 import io.castellan.server.net.PacedExecutor;
 import io.castellan.server.net.Transport;
@@ -56,8 +57,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -84,7 +84,14 @@ public final class ZooKeeperServer implements AutoCloseable {
   private static final int LANE_CAPACITY = 1 << 20;
   private static final int KIB = 1024;
 
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  /** The client listener and JMX. Closed first, so that no request reaches a closed component. */
+  private final CloseStack endpoints = new CloseStack();
+
+  private final CloseStack resources = new CloseStack();
+
+  /** The lanes that use the data directories. */
+  private final List<Lane> lanes = new ArrayList<>();
+
   private @Nullable ZkListener listener;
   private @Nullable Administration administration;
   private @Nullable AuditLog audit;
@@ -129,7 +136,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZooNodeKinds kinds = config.nodeKinds();
     TreeRules rules = new TreeRules(disk.digest(), kinds.timeToLive(), kinds.timeToLiveOf353());
     ZnodeTree tree = new ZnodeTree(rules);
-    DataDirectories directories = opened(DataDirectories.open(disk, clock, metrics));
+    DataDirectories directories =
+        resources.addUnlessInUse(DataDirectories.open(disk, clock, metrics), this::hasRunningLane);
     ZooEnsemble others = config.ensemble();
     ZooRoles roles = config.roles();
     CommittedLog committedLog = new CommittedLog(others == null ? 0 : others.commitLogCount());
@@ -140,8 +148,9 @@ public final class ZooKeeperServer implements AutoCloseable {
       directories.recover(tree, committedLog::add);
     }
 
-    // runs after the lanes have stopped
-    parts.push(() -> directories.snapshotIfFilesAreMissing(tree));
+    // Runs at shutdown, after the lanes have stopped.
+    resources.addUnlessInUse(
+        () -> directories.snapshotIfFilesAreMissing(tree), this::hasRunningLane);
     Lane snapshotLane = lane("zk-snapshot", clock, onFailure);
     Lane logLane = lane("zk-txnlog", clock, onFailure);
     Lane lane = lane("zk-ensemble", clock, onFailure);
@@ -199,7 +208,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       snapshots.take(ensemble.snapshotImage());
     } else {
       member =
-          opened(
+          resources.add(
               new Member(
                   ensemble,
                   snapshotLane,
@@ -211,7 +220,8 @@ public final class ZooKeeperServer implements AutoCloseable {
                   check -> new TxnPlanner(acls, check, planning),
                   clients::dropAll,
                   new QuorumMetrics(metrics.registry()),
-                  opened(Transport.open("zk-quorum", 1))
+                  resources
+                      .add(Transport.open("zk-quorum", 1))
                       .securedBy(
                           PeerSecurity.of(
                               config.tls().quorum(),
@@ -239,7 +249,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             snapshots,
             metrics,
             summary(config, others == null ? 0 : others.own().id(), directories));
-    Administration administration = opened(new Administration(admin, transport));
+    Administration administration = resources.add(new Administration(admin, transport));
     administration.watchPauses(config.monitoring(), clock, onFailure);
     adminLane.start();
     snapshotLane.start();
@@ -248,7 +258,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     serve(config, admin, sasl);
     administration.openHttp(config, acls, directories, () -> new ZnodeTree(rules));
     administration.openPrometheus(config.monitoring());
-    opened(
+    endpoints
+        .add(
             new JmxBeans(
                 adminLane,
                 admin,
@@ -299,7 +310,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    */
   private void openAudit(ZooAudit config, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     if (config.enabled()) {
-      Lane writer = lane("zk-audit", clock, onFailure);
+      Lane writer = resources.add(new Lane("zk-audit", LANE_CAPACITY, clock, onFailure));
       audit = new AuditLog(writer, System.getProperty("user.name", ""));
       writer.start();
     }
@@ -320,7 +331,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         new Listener.Settings(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
     listener =
-        opened(
+        endpoints.add(
             ZkListener.bind(
                 transport, ClientPorts.of(config), socket, config.limits().maxRequestBytes()));
   }
@@ -356,8 +367,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             config.tls().maxHandshakes());
     words.serve(new FourLetterWords(admin, config.fourLetterWords()));
     ZkListener listener = bound();
-    parts.remove(listener); // re-register so that it closes before the components it calls
-    parts.push(listener);
+
     listener.serve(rooms);
     log.info(
         "zookeeper serving address={} tls={} zxid=0x{} nodes={} sessions={}",
@@ -406,12 +416,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   private Lane lane(String name, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
-    return opened(new Lane(name, LANE_CAPACITY, clock, onFailure));
-  }
-
-  private <T extends AutoCloseable> T opened(T part) {
-    parts.push(part);
-    return part;
+    Lane lane = resources.add(new Lane(name, LANE_CAPACITY, clock, onFailure));
+    lanes.add(lane);
+    return lane;
   }
 
   /** Returns the TCP client address, including the actual port if port 0 was configured. */
@@ -467,32 +474,12 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   private void closeParts() {
-    // Clear the interrupt flag so that an interrupted startup is cleaned up like any other failed
-    // startup.
-    boolean interrupted = Thread.interrupted();
-    boolean running = false;
-    while (!parts.isEmpty()) {
-      AutoCloseable part = parts.pop();
-      if (running && !(part instanceof Lane)) {
-        // A hung lane, for example one blocked on a failed disk, still owns its files. If they were
-        // closed, a late write could hit a reused file descriptor, so they stay open until the
-        // process exits.
-        log.error(
-            "Not closing {} because a lane is still running; it is released when the process exits",
-            part.getClass().getSimpleName());
-        continue;
-      }
-      try {
-        part.close();
-      } catch (Exception e) {
-        log.error(
-            "Failed to close ZooKeeper server component {}", part.getClass().getSimpleName(), e);
-      }
-      running |= part instanceof Lane lane && !lane.hasEnded();
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    endpoints.close();
+    resources.close();
+  }
+
+  private boolean hasRunningLane() {
+    return !lanes.stream().allMatch(Lane::hasEnded);
   }
 
   /**

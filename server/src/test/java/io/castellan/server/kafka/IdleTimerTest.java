@@ -38,7 +38,7 @@ class IdleTimerTest {
 
   IdleTimerTest() {
     ApiTable table = new ApiTable();
-    table.serve(new Waiting());
+    table.serve(Heartbeat.Request.class, new Waiting());
     ConnectionIdentity identity =
         new ConnectionIdentity(
             "PLAINTEXT",
@@ -115,21 +115,6 @@ class IdleTimerTest {
   }
 
   private final class Waiting implements Handler<Heartbeat.Request, Heartbeat.Response> {
-    @Override
-    public ApiKey api() {
-      return ApiKey.HEARTBEAT;
-    }
-
-    @Override
-    public Class<Heartbeat.Request> requestType() {
-      return Heartbeat.Request.class;
-    }
-
-    @Override
-    public Class<Heartbeat.Response> responseType() {
-      return Heartbeat.Response.class;
-    }
-
     @Override
     public void handle(
         RequestContext context, Heartbeat.Request request, Answer<Heartbeat.Response> answer) {

@@ -52,10 +52,10 @@ class KafkaConnectionTest {
 
   KafkaConnectionTest() {
     ApiTable table = new ApiTable();
-    table.serve(
-        new Waiting<>(ApiKey.JOIN_GROUP, JoinGroup.Request.class, JoinGroup.Response.class, joins));
-    table.serve(
-        new Waiting<>(ApiKey.SYNC_GROUP, SyncGroup.Request.class, SyncGroup.Response.class, syncs));
+    table.<JoinGroup.Request, JoinGroup.Response>serve(
+        JoinGroup.Request.class, (context, request, answer) -> joins.add(answer));
+    table.<SyncGroup.Request, SyncGroup.Response>serve(
+        SyncGroup.Request.class, (context, request, answer) -> syncs.add(answer));
     ConnectionIdentity identity =
         new ConnectionIdentity(
             "PLAINTEXT",
@@ -192,14 +192,5 @@ class KafkaConnectionTest {
     do {
       connection.runPendingTasks();
     } while (connection.hasPendingTasks());
-  }
-
-  private record Waiting<Q extends Record, R extends Record>(
-      ApiKey api, Class<Q> requestType, Class<R> responseType, List<Answer<R>> answers)
-      implements Handler<Q, R> {
-    @Override
-    public void handle(RequestContext context, Q request, Answer<R> answer) {
-      answers.add(answer);
-    }
   }
 }

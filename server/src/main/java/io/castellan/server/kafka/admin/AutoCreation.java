@@ -6,7 +6,8 @@ import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.RequestLimits;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,13 +25,15 @@ public final class AutoCreation {
   /** Bounds both the creations in flight and the topics whose failure has been logged. */
   private static final int MAX_TOPICS = 1000;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final BrokerConfig config;
   private final Set<String> underWay = ConcurrentHashMap.newKeySet();
   private final Set<String> complainedOf = ConcurrentHashMap.newKeySet();
 
-  public AutoCreation(ClusterMember member, BrokerConfig config) {
-    this.member = member;
+  public AutoCreation(MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.config = config;
   }
 
@@ -50,7 +53,7 @@ public final class AutoCreation {
     }
     NewTopic planned;
     try {
-      planned = NewTopic.of(wish(topic), member.image(), config);
+      planned = NewTopic.of(wish(topic), metadataCache.image(), config);
     } catch (RefusedException e) {
       if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
         // The topic was created since the caller checked.
@@ -69,7 +72,7 @@ public final class AutoCreation {
       return e.error().code();
     }
     if (underWay.add(topic)) {
-      member
+      zkStores
           .topicAdmin()
           .createTopic(
               topic,

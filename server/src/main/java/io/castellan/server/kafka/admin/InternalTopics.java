@@ -3,7 +3,8 @@ package io.castellan.server.kafka.admin;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.RequestLimits;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,13 +25,16 @@ public final class InternalTopics {
 
   private record Attempt(long untilMs, String failure) {}
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final BrokerConfig config;
   private final Clock clock;
   private final Map<String, Attempt> attempts = new ConcurrentHashMap<>();
 
-  public InternalTopics(ClusterMember member, BrokerConfig config, Clock clock) {
-    this.member = member;
+  public InternalTopics(
+      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, Clock clock) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.config = config;
     this.clock = clock;
   }
@@ -60,8 +64,8 @@ public final class InternalTopics {
 
   private void create(NewTopic.Wish wish, int pauseMs) {
     try {
-      NewTopic planned = NewTopic.of(wish, member.image(), config);
-      member
+      NewTopic planned = NewTopic.of(wish, metadataCache.image(), config);
+      zkStores
           .topicAdmin()
           .createTopic(
               wish.name(),

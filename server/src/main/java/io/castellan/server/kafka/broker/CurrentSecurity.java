@@ -15,7 +15,7 @@ import io.castellan.server.config.StoredPasswords;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.kafka.ListenerGuard;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.EntityAdmin;
 import io.castellan.server.net.ChannelSecurity;
 import io.castellan.server.tls.KeystoreUpdate;
 import io.castellan.server.tls.Tls;
@@ -89,34 +89,30 @@ final class CurrentSecurity {
    * Reads this broker's dynamic config from ZooKeeper, re-encrypting any password that still uses
    * the old encoder secret.
    */
-  CompletableFuture<Map<String, String>> stored(ClusterMember member) {
+  CompletableFuture<Map<String, String>> stored(int brokerId, EntityAdmin entityAdmin) {
     CompletableFuture<Map<String, String>> found = new CompletableFuture<>();
-    String entity = "brokers/" + member.brokerId();
-    member
-        .entityAdmin()
-        .read(
-            entity,
-            (error, stored) -> {
-              Map<String, String> renewed = passwords.renewed(stored.settings());
-              if (error != ErrorCode.NONE) {
-                found.completeExceptionally(
-                    new IOException(
-                        "Failed to read /config/" + entity + " from ZooKeeper (" + error + ")"));
-              } else if (renewed.equals(stored.settings())) {
-                found.complete(renewed);
-              } else {
-                // If a concurrent write wins, that writer has already encrypted its values with the
-                // new secret.
-                member
-                    .entityAdmin()
-                    .replace(
-                        entity,
-                        stored,
-                        renewed,
-                        () -> found.complete(renewed),
-                        written -> found.complete(renewed));
-              }
-            });
+    String entity = "brokers/" + brokerId;
+    entityAdmin.read(
+        entity,
+        (error, stored) -> {
+          Map<String, String> renewed = passwords.renewed(stored.settings());
+          if (error != ErrorCode.NONE) {
+            found.completeExceptionally(
+                new IOException(
+                    "Failed to read /config/" + entity + " from ZooKeeper (" + error + ")"));
+          } else if (renewed.equals(stored.settings())) {
+            found.complete(renewed);
+          } else {
+            // If a concurrent write wins, that writer has already encrypted its values with the new
+            // secret.
+            entityAdmin.replace(
+                entity,
+                stored,
+                renewed,
+                () -> found.complete(renewed),
+                written -> found.complete(renewed));
+          }
+        });
     return found;
   }
 

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.GroupLag;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -15,7 +14,6 @@ import io.castellan.server.kafka.share.ShareKey;
 import io.castellan.server.kafka.sharehost.LogEnds;
 import io.castellan.server.kafka.sharehost.StateStore;
 import io.castellan.server.net.SlowTasks;
-import io.castellan.server.net.Transport;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,29 +53,21 @@ final class GroupSurvey implements GroupReport.Source, AutoCloseable {
   private final Executor worker = SlowTasks.executor();
 
   /**
-   * Creates a collector.
-   *
-   * @param states provides the progress of share groups
-   * @param listener the name of the inter-broker listener
+   * @param states knows how far share groups are
    */
   GroupSurvey(
       Groups groups,
       StateStore states,
       PartitionTable partitions,
       Supplier<ClusterImage> cluster,
-      Transport transport,
-      Codecs codecs,
-      String listener) {
+      InterBrokerTransport interBroker) {
     this.groups = groups;
     this.states = states;
     this.cluster = cluster;
-    this.timer = transport.eventLoops().next();
+    this.timer = interBroker.eventLoops().next();
     this.links =
-        new PerBroker<>(
-            transport,
-            codecs,
+        interBroker.perBroker(
             new LinkSettings("group-lag", PATIENCE_MS, PATIENCE_MS, MAX_ANSWER_BYTES),
-            listener,
             (link, loop) -> link);
     this.ends = new LogEnds(partitions, cluster, links);
   }

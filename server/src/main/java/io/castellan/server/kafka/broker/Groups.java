@@ -7,17 +7,14 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConsumerGroupSettings;
 import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.GroupLag;
 import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.admin.InternalTopics;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.group.GroupShard;
 import io.castellan.server.kafka.group.MemberMetadataBudget;
 import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
 import io.castellan.server.kafka.group.assignor.RangeAssignor;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.base.Group;
@@ -31,32 +28,13 @@ import io.castellan.server.kafka.group.consumer.ConsumerRules;
 import io.castellan.server.kafka.group.consumer.Surroundings;
 import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.group.share.ShareRules;
-import io.castellan.server.kafka.handler.ConsumerGroupDescribeHandler;
-import io.castellan.server.kafka.handler.ConsumerGroupHeartbeatHandler;
-import io.castellan.server.kafka.handler.DeleteGroupsHandler;
-import io.castellan.server.kafka.handler.DescribeGroupsHandler;
-import io.castellan.server.kafka.handler.HeartbeatHandler;
-import io.castellan.server.kafka.handler.JoinGroupHandler;
-import io.castellan.server.kafka.handler.LeaveGroupHandler;
-import io.castellan.server.kafka.handler.ListGroupsHandler;
-import io.castellan.server.kafka.handler.OffsetCommitHandler;
-import io.castellan.server.kafka.handler.OffsetDeleteHandler;
-import io.castellan.server.kafka.handler.OffsetFetchHandler;
-import io.castellan.server.kafka.handler.SyncGroupHandler;
-import io.castellan.server.kafka.handler.TxnOffsetCommitHandler;
 import io.castellan.server.kafka.metrics.GroupCounts;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.shard.KeyedShards;
 import io.castellan.server.kafka.shard.PartitionShardLog;
-import io.castellan.server.kafka.shard.ShardCheckpoints;
-import io.castellan.server.kafka.shard.ShardLog;
 import io.castellan.server.kafka.shard.ShardRuntime;
 import io.castellan.server.kafka.share.ShareKey;
 import io.castellan.server.kafka.sharehost.StateBeginnings;
 import io.castellan.server.kafka.sharehost.StateStore;
-import io.castellan.server.kafka.txn.TxnMembership;
-import io.castellan.server.lane.Clock;
-import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.net.SlowTasks;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -68,20 +46,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Creates and wires the group coordinator. */
 final class Groups {
+  private static final String CHECKPOINT_FILE = ".castellan_coordinators";
+
   private final ShardRuntime<GroupShard> runtime;
   private final KeyedShards<GroupShard> shards;
-  private final Supplier<ClusterImage> cluster;
-  private final Clock clock;
-  private final int metadataMaxBytes;
-  private final boolean servesConsumerGroups;
-  private final StreamsGroups streamsGroups;
   private final GroupCounts counts = new GroupCounts();
 
   /** The timing configs that a consumer group can override. */
@@ -102,24 +75,18 @@ final class Groups {
   /**
    * Creates the group coordinator.
    *
-   * @param broker supplies the current broker config
-   * @param lanes the lanes that run the shards
-   * @param loader loads coordinator partitions while clients wait
-   * @param admission supplies the error for the first member of a new consumer, share or streams
-   *     group
+   * @param broker returns the broker's current config
+   * @param admission returns the error for the first member of a new consumer, share or streams
+   *     group, or NONE to admit it
    */
   Groups(
       BrokerConfig config,
       Supplier<Settings> broker,
-      LaneGroup lanes,
-      Executor loader,
-      ShardLog log,
-      ShardCheckpoints checkpoints,
-      Supplier<ClusterImage> cluster,
+      CoordinatorHost host,
       StateStore shareStates,
       MemberTimes.Lookup shareTimes,
-      Supplier<ErrorCode> admission,
-      Clock clock) {
+      Supplier<ErrorCode> admission) {
+    Supplier<ClusterImage> cluster = host.metadataCache()::image;
     OffsetsSettings offsets = config.offsets();
     io.castellan.server.config.GroupSettings limits = config.groups();
     GroupSettings settings =
@@ -130,7 +97,7 @@ final class Groups {
             limits.maxSize(),
             offsets.metadataMaxBytes(),
             offsets.retentionMs());
-    this.servesConsumerGroups = config.consumerGroups().served();
+
     ClassicGroups classics = new ClassicGroups(settings, () -> UUID.randomUUID().toString());
     Map<GroupKind, ModernGroup.Factory> kinds = new EnumMap<>(GroupKind.class);
     GroupRules<ConsumerTimes> ownRules =
@@ -160,25 +127,26 @@ final class Groups {
                     askShares(
                         groupId, (group, nowMs, out) -> group.onEnded(partitions, nowMs, out))));
     kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
-    this.streamsGroups = new StreamsGroups(config.streamsGroups(), broker, cluster);
+    StreamsGroups streamsGroups = new StreamsGroups(config.streamsGroups(), broker, cluster);
     kinds.put(GroupKind.STREAMS, streamsGroups.factory());
     MemberMetadataBudget metadata =
         new MemberMetadataBudget(RequestLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
     this.runtime =
-        new ShardRuntime<>(
+        host.createRuntime(
             OffsetsTopic.NAME,
-            lanes,
-            loader,
             () ->
                 new GroupShard(
                     classics, offsets.retentionCheckMs(), kinds, counts, admission, metadata),
-            log,
-            checkpoints,
+            new PartitionShardLog(
+                OffsetsTopic.NAME,
+                host.partitions(),
+                (short) offsets.requiredAcks(),
+                offsets.commitTimeoutMs(),
+                offsets.loadBufferBytes()),
+            CHECKPOINT_FILE,
             Objects.requireNonNull(Compression.ofId(offsets.compressionCodec())));
-    this.metadataMaxBytes = offsets.metadataMaxBytes();
-    this.cluster = cluster;
-    this.clock = clock;
-    this.shards = new KeyedShards<>(runtime, this::partitionCount);
+
+    this.shards = new KeyedShards<>(runtime, () -> host.partitionCount(OffsetsTopic.NAME));
   }
 
   private static ConsumerRules rules(
@@ -221,59 +189,6 @@ final class Groups {
                 error -> {},
                 nowMs,
                 out));
-  }
-
-  /** Returns the log that stores the coordinator's records in {@code __consumer_offsets}. */
-  static ShardLog log(BrokerConfig config, PartitionTable partitions) {
-    OffsetsSettings offsets = config.offsets();
-    return new PartitionShardLog(
-        OffsetsTopic.NAME,
-        partitions,
-        (short) offsets.requiredAcks(),
-        offsets.commitTimeoutMs(),
-        offsets.loadBufferBytes());
-  }
-
-  private int partitionCount() {
-    return partitionCount(cluster.get(), OffsetsTopic.NAME);
-  }
-
-  /** Returns the partition count of an internal topic, or 0 if the topic does not exist. */
-  static int partitionCount(ClusterImage cluster, String name) {
-    TopicImage topic = cluster.topic(name);
-    return topic == null ? 0 : topic.partitions().size();
-  }
-
-  /**
-   * Registers the handlers of the group APIs.
-   *
-   * @param oldOffsets the offsets that Kafka 0.8 consumers store in ZooKeeper
-   * @param internalTopics creates the internal topics of Kafka Streams applications
-   * @param membership adds offsets partitions to transactions, or verifies that they were added
-   * @param verifies whether that verification also applies to older clients
-   */
-  void serve(
-      ApiTable table,
-      ZooKeeperOffsets oldOffsets,
-      InternalTopics internalTopics,
-      TxnMembership membership,
-      BooleanSupplier verifies) {
-    table.serve(new JoinGroupHandler(shards));
-    table.serve(new SyncGroupHandler(shards));
-    table.serve(new HeartbeatHandler(shards));
-    table.serve(new LeaveGroupHandler(shards));
-    table.serve(new OffsetCommitHandler(shards, cluster, clock, oldOffsets, metadataMaxBytes));
-    table.serve(new OffsetFetchHandler(shards, cluster, oldOffsets));
-    table.serve(new ListGroupsHandler(shards));
-    table.serve(new DescribeGroupsHandler(shards));
-    table.serve(new DeleteGroupsHandler(shards));
-    if (servesConsumerGroups) {
-      table.serve(new ConsumerGroupHeartbeatHandler(shards, () -> UUID.randomUUID().toString()));
-      table.serve(new ConsumerGroupDescribeHandler(shards, cluster));
-    }
-    streamsGroups.serve(table, shards, internalTopics);
-    table.serve(new OffsetDeleteHandler(shards, cluster));
-    table.serve(new TxnOffsetCommitHandler(shards, cluster, clock, membership, verifies));
   }
 
   /**

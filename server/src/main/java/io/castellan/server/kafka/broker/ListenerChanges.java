@@ -75,6 +75,15 @@ final class ListenerChanges implements ListenerTrial {
     }
   }
 
+  /** Schedules a listener update if this broker's dynamic config has changed. */
+  void onImage(ClusterImage before, ClusterImage after) {
+    String brokerId = String.valueOf(member.metadataCache().brokerId());
+    Map<String, String> brokerConfig = after.brokerConfig(brokerId);
+    if (!brokerConfig.equals(before.brokerConfig(brokerId))) {
+      lane.execute(() -> onSettings(brokerConfig));
+    }
+  }
+
   /** Applies a change to this broker's dynamic config. Failures are logged. */
   void onSettings(Map<String, String> own) {
     ListenerSettings now = listeners.settings();
@@ -91,7 +100,9 @@ final class ListenerChanges implements ListenerTrial {
       return;
     }
     member.reviseRegistration();
-    member.await(this::tells, TOLD_WITHIN_MS, image -> listeners.accept(), listeners::accept);
+    member
+        .metadataCache()
+        .await(this::tells, TOLD_WITHIN_MS, image -> listeners.accept(), listeners::accept);
     Timer unused = lane.schedule(FAREWELL_MS, () -> listeners.end(removed));
     for (BrokerEndpoint told : listeners.advertised()) {
       watch.onAdvertised(told.listener(), told.host(), told.port());
@@ -105,7 +116,7 @@ final class ListenerChanges implements ListenerTrial {
   }
 
   private boolean tells(ClusterImage image) {
-    BrokerImage broker = image.broker(member.brokerId());
+    BrokerImage broker = image.broker(member.metadataCache().brokerId());
     return broker != null
         && listeners.advertised().stream()
             .allMatch(endpoint -> endpoint.equals(broker.endpoint(endpoint.listener())));

@@ -1,27 +1,22 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.ReplicationSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.fetcher.FetcherSettings;
 import io.castellan.server.kafka.fetcher.ReplicaFetchers;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
-import io.castellan.server.kafka.interbroker.BrokerLink;
 import io.castellan.server.kafka.interbroker.LinkSettings;
 import io.castellan.server.kafka.interbroker.ReplicaVersions;
 import io.castellan.server.kafka.partition.ReplicaTerms;
 import io.castellan.server.kafka.partition.ReplicationCounts;
 import io.castellan.server.kafka.replica.Membership;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.Transport;
-import io.netty.channel.EventLoop;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and wires the replica fetchers, replication throttles and ISR dependencies of this
@@ -30,9 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class Replication implements AutoCloseable {
   private final BrokerConfig config;
   private final ClusterMember member;
-  private final Transport transport;
-  private final Codecs codecs;
-  private final LinkSettings links;
+  private final MetadataCache metadataCache;
   private final ReplicaFetchers fetchers;
   private final ReplicationCounts counts;
 
@@ -41,23 +34,23 @@ final class Replication implements AutoCloseable {
    *
    * @param member provides the cluster metadata; its broker ID must already be known
    */
-  Replication(BrokerConfig config, ClusterMember member, Transport transport, Codecs codecs) {
+  Replication(BrokerConfig config, ClusterMember member, InterBrokerTransport interBroker) {
     this.config = config;
     this.member = member;
-    this.transport = transport;
-    this.codecs = codecs;
+    this.metadataCache = member.metadataCache();
+
     this.counts = member.counts();
     ReplicationSettings settings = config.replication();
-    this.links =
+    LinkSettings links =
         new LinkSettings(
-            "broker-" + member.brokerId() + "-fetcher",
+            "broker-" + metadataCache.brokerId() + "-fetcher",
             (int) config.settings().getLong("socket.connection.setup.timeout.ms"),
             settings.socketTimeoutMs(),
             Math.max(config.sockets().requestMaxBytes(), 2 * settings.responseBytes()));
     this.fetchers =
         new ReplicaFetchers(
             new FetcherSettings(
-                member.brokerId(),
+                metadataCache.brokerId(),
                 settings.fetchersPerLeader(),
                 settings.fetchWaitMs(),
                 settings.fetchMinBytes(),
@@ -67,9 +60,10 @@ final class Replication implements AutoCloseable {
                 ReplicaVersions.of(InterBrokerVersion.of(config.controller().interBrokerVersion())),
                 links,
                 throttle("follower")),
-            transport.eventLoops(),
-            this::dial,
-            member::brokerEpoch);
+            interBroker.eventLoops(),
+            (brokerId, loop) ->
+                interBroker.connect(metadataCache.image().broker(brokerId), loop, links),
+            member.controllerClient()::brokerEpoch);
   }
 
   /** Applies a dynamic change to {@code num.replica.fetchers}. */
@@ -80,7 +74,7 @@ final class Replication implements AutoCloseable {
   /** Returns the replication throttle for the {@code leader} or {@code follower} side. */
   ReplicationThrottle throttle(String side) {
     return new ReplicationThrottle(
-        new ThrottleRules(member::image, member.brokerId(), side),
+        new ThrottleRules(metadataCache::image, metadataCache.brokerId(), side),
         config.replication().throttleWindows(),
         config.replication().throttleWindowSeconds(),
         Clock.SYSTEM);
@@ -89,18 +83,19 @@ final class Replication implements AutoCloseable {
   /** Returns the rate limit for moving replicas between this broker's log directories. */
   long moveBytesPerSecond() {
     return ThrottleRules.rate(
-        member.image(), member.brokerId(), "replica.alter.log.dirs.io.max.bytes.per.second");
-  }
-
-  /** Returns the replication counters. */
-  ReplicationCounts counts() {
-    return counts;
+        metadataCache.image(),
+        metadataCache.brokerId(),
+        "replica.alter.log.dirs.io.max.bytes.per.second");
   }
 
   /** Returns the config and services that partitions need for replication. */
   ReplicaTerms terms() {
     return new ReplicaTerms(
-        config.replication().lagTimeMs(), members(), member.isrRequests(), fetchers, counts);
+        config.replication().lagTimeMs(),
+        members(),
+        member.controllerClient().isrRequests(),
+        fetchers,
+        counts);
   }
 
   /**
@@ -109,19 +104,10 @@ final class Replication implements AutoCloseable {
    */
   private Membership members() {
     return (brokerId, brokerEpoch) -> {
-      BrokerImage broker = member.image().broker(brokerId);
+      BrokerImage broker = metadataCache.image().broker(brokerId);
       return broker != null
           && (brokerEpoch < 0 || broker.epoch() < 0 || broker.epoch() == brokerEpoch);
     };
-  }
-
-  private @Nullable BrokerLink dial(int brokerId, EventLoop loop) {
-    BrokerImage broker = member.image().broker(brokerId);
-    BrokerEndpoint there =
-        broker == null ? null : broker.endpoint(config.listeners().interBroker());
-    return there == null
-        ? null
-        : new BrokerLink(loop, transport, codecs, there.host(), there.port(), links);
   }
 
   /**

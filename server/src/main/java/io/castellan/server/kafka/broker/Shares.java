@@ -1,28 +1,13 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ShareStateSettings;
-import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.admin.AutoCreation;
 import io.castellan.server.kafka.admin.InternalTopics;
 import io.castellan.server.kafka.admin.NewTopic;
-import io.castellan.server.kafka.controller.ClusterMember;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.handler.AlterShareGroupOffsetsHandler;
-import io.castellan.server.kafka.handler.DeleteShareGroupOffsetsHandler;
-import io.castellan.server.kafka.handler.DeleteShareGroupStateHandler;
-import io.castellan.server.kafka.handler.DescribeShareGroupOffsetsHandler;
-import io.castellan.server.kafka.handler.InitializeShareGroupStateHandler;
-import io.castellan.server.kafka.handler.ReadShareGroupStateHandler;
-import io.castellan.server.kafka.handler.ReadShareGroupStateSummaryHandler;
-import io.castellan.server.kafka.handler.ShareAcknowledgeHandler;
-import io.castellan.server.kafka.handler.ShareFetchHandler;
-import io.castellan.server.kafka.handler.ShareGroupDescribeHandler;
-import io.castellan.server.kafka.handler.ShareGroupHeartbeatHandler;
-import io.castellan.server.kafka.handler.Traffic;
-import io.castellan.server.kafka.handler.WriteShareGroupStateHandler;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.interbroker.BrokerLink;
 import io.castellan.server.kafka.interbroker.LinkSettings;
 import io.castellan.server.kafka.interbroker.PerBroker;
@@ -30,7 +15,6 @@ import io.castellan.server.kafka.partition.Append;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.shard.KeyedShards;
 import io.castellan.server.kafka.shard.PartitionShardLog;
-import io.castellan.server.kafka.shard.ShardCheckpoints;
 import io.castellan.server.kafka.shard.ShardLog;
 import io.castellan.server.kafka.shard.ShardRuntime;
 import io.castellan.server.kafka.share.state.ShareStateShard;
@@ -39,20 +23,16 @@ import io.castellan.server.kafka.sharehost.DeadLetterTopics;
 import io.castellan.server.kafka.sharehost.LogEnds;
 import io.castellan.server.kafka.sharehost.RemoteState;
 import io.castellan.server.kafka.sharehost.ShareLeaders;
-import io.castellan.server.kafka.sharehost.ShareSessions;
 import io.castellan.server.kafka.sharehost.StateCoordinators;
 import io.castellan.server.kafka.sharehost.StatePruning;
 import io.castellan.server.kafka.sharehost.StateStore;
-import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.net.SlowTasks;
-import io.castellan.server.net.Transport;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executor;
 
 /**
  * Creates and wires the share partition manager and the share coordinator. Share group membership
@@ -63,39 +43,28 @@ final class Shares implements AutoCloseable {
   private static final int MAX_ANSWER_BYTES = 16 * 1024 * 1024;
   private static final int CREATION_PAUSE_MS = 5_000;
 
-  private final BrokerConfig config;
-  private final ClusterMember member;
-  private final PartitionTable partitions;
   private final ShardRuntime<ShareStateShard> runtime;
   private final KeyedShards<ShareStateShard> shards;
   private final PerBroker<RemoteState> peers;
   private final PerBroker<BrokerLink> links;
   private final StateStore store;
   private final ShareLeaders leaders;
+  private final LogEnds logEnds;
 
   /**
-   * Creates the share group components.
+   * Creates the share coordinator and the share partition manager.
    *
-   * @param lanes the lanes that run the shards
-   * @param loader loads coordinator partitions while clients wait
-   * @param upkeep schedules the pruning of the state topic
-   * @param rules provides each group's config
-   * @param ownLanes the lanes for share partitions, not yet started; closed with this object
+   * @param ownLanes the lanes of the share partitions, not yet started; closed with this object
    */
   Shares(
       BrokerConfig config,
-      LaneGroup lanes,
-      Executor loader,
-      Lane upkeep,
+      CoordinatorHost host,
       ShareGroupRules rules,
       LaneGroup ownLanes,
-      ClusterMember member,
-      PartitionTable partitions,
-      Transport transport,
-      Codecs codecs) {
-    this.config = config;
-    this.member = member;
-    this.partitions = partitions;
+      ZkStores zkStores,
+      InterBrokerTransport interBroker) {
+    MetadataCache metadataCache = host.metadataCache();
+    PartitionTable partitions = host.partitions();
     ShareStateSettings state = config.shareState();
     ShardLog log =
         new PartitionShardLog(
@@ -105,38 +74,34 @@ final class Shares implements AutoCloseable {
             state.writeTimeoutMs(),
             state.loadBufferBytes());
     this.runtime =
-        new ShardRuntime<>(
+        host.createRuntime(
             ShareStateTopic.NAME,
-            lanes,
-            loader,
             () -> new ShareStateShard(state.updatesPerSnapshot()),
             log,
-            ShardCheckpoints.none(ShareStateTopic.NAME, log),
+            null,
             Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
-    this.shards =
-        new KeyedShards<>(
-            runtime, () -> Groups.partitionCount(member.image(), ShareStateTopic.NAME));
+    this.shards = new KeyedShards<>(runtime, () -> host.partitionCount(ShareStateTopic.NAME));
     LinkSettings link =
         new LinkSettings(
             "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_ANSWER_BYTES);
-    String listener = config.listeners().interBroker();
-    this.peers =
-        new PerBroker<>(transport, codecs, link, listener, (peer, loop) -> new RemoteState(peer));
-    this.links = new PerBroker<>(transport, codecs, link, listener, (peer, loop) -> peer);
-    AutoCreation creation = new AutoCreation(member, config);
+
+    this.peers = interBroker.perBroker(link, (peer, loop) -> new RemoteState(peer));
+    this.links = interBroker.perBroker(link);
+    AutoCreation creation = new AutoCreation(metadataCache, zkStores, config);
     this.store =
         new StateCoordinators(
             shards,
-            member::image,
-            member::brokerId,
+            metadataCache::image,
+            metadataCache::brokerId,
             peers,
             () -> creation.create(ShareStateTopic.NAME));
-    InternalTopics topics = new InternalTopics(member, config, upkeep.clock());
+    InternalTopics topics =
+        new InternalTopics(metadataCache, zkStores, config, host.maintenanceLane().clock());
     DeadLetterTopics deadLetters =
         new DeadLetterTopics(
             rules::deadLetters,
             rules::deadLetterTopics,
-            member::image,
+            metadataCache::image,
             partitions,
             links,
             new DeadLetterTopics.Topics() {
@@ -147,13 +112,14 @@ final class Shares implements AutoCloseable {
 
               @Override
               public void learnSettings(String name, Runnable then) {
-                member.topicAdmin().learnConfigs(List.of(name), then);
+                zkStores.topicAdmin().learnConfigs(List.of(name), then);
               }
             },
-            lanes.of(0),
+            host.anyLane(),
             SlowTasks.executor());
+    this.logEnds = new LogEnds(partitions, metadataCache::image, links);
     this.leaders = new ShareLeaders(ownLanes, store, deadLetters, rules::records);
-    new StatePruning(runtime, partitions, upkeep, state.pruneIntervalMs()).start();
+    new StatePruning(runtime, partitions, host.maintenanceLane(), state.pruneIntervalMs()).start();
   }
 
   private static NewTopic.Wish deadLetterTopic(String name) {
@@ -170,36 +136,16 @@ final class Shares implements AutoCloseable {
                 "CreateTime")));
   }
 
-  /**
-   * Registers the share state handlers and, if share groups are enabled, the client-facing
-   * handlers.
-   *
-   * @param groups the group coordinator shards, which hold the members
-   */
-  void serve(ApiTable table, KeyedShards<GroupShard> groups, Traffic traffic) {
-    if (config.shareGroups().served()) {
-      serveMembers(table, groups, traffic);
-    }
-    table.serve(new InitializeShareGroupStateHandler(shards));
-    table.serve(new ReadShareGroupStateHandler(shards));
-    table.serve(new WriteShareGroupStateHandler(shards));
-    table.serve(new DeleteShareGroupStateHandler(shards));
-    table.serve(new ReadShareGroupStateSummaryHandler(shards));
+  KeyedShards<ShareStateShard> shards() {
+    return shards;
   }
 
-  private void serveMembers(ApiTable table, KeyedShards<GroupShard> groups, Traffic traffic) {
-    ImageLookup cluster = new ImageLookup(member::image);
-    ShareSessions sessions = new ShareSessions(config.shareGroups().maxSessions());
-    table.serve(
-        new ShareFetchHandler(
-            partitions, cluster, leaders, sessions, config.fetch().maxBytes(), traffic));
-    table.serve(new ShareAcknowledgeHandler(partitions, cluster, leaders, sessions));
-    LogEnds ends = new LogEnds(partitions, member::image, links);
-    table.serve(new ShareGroupHeartbeatHandler(groups));
-    table.serve(new ShareGroupDescribeHandler(groups, member::image));
-    table.serve(new DescribeShareGroupOffsetsHandler(groups, member::image, store, ends));
-    table.serve(new AlterShareGroupOffsetsHandler(groups, member::image, store));
-    table.serve(new DeleteShareGroupOffsetsHandler(groups, member::image, store));
+  ShareLeaders sharePartitions() {
+    return leaders;
+  }
+
+  LogEnds logEnds() {
+    return logEnds;
   }
 
   /** Returns access to share group state, on this broker or another. */

@@ -2,28 +2,20 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.StreamsGroupSettings;
-import io.castellan.server.kafka.ApiTable;
-import io.castellan.server.kafka.admin.InternalTopics;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.GroupShard;
 import io.castellan.server.kafka.group.base.ModernGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsSettings;
-import io.castellan.server.kafka.handler.StreamsGroupDescribeHandler;
-import io.castellan.server.kafka.handler.StreamsGroupHeartbeatHandler;
-import io.castellan.server.kafka.handler.StreamsGroupTopologyDescriptionUpdateHandler;
-import io.castellan.server.kafka.shard.KeyedShards;
 import java.util.function.Supplier;
 
 /** Creates and wires the support for Kafka Streams groups (KIP-1071). */
 final class StreamsGroups {
-  private final boolean served;
   private final GroupRules<StreamsSettings> rules;
   private final Supplier<ClusterImage> cluster;
 
   StreamsGroups(
       StreamsGroupSettings config, Supplier<Settings> broker, Supplier<ClusterImage> cluster) {
-    this.served = config.served();
+
     this.rules = new GroupRules<>(broker, cluster, group -> read(group, config.maxSize()));
     this.cluster = cluster;
   }
@@ -43,14 +35,5 @@ final class StreamsGroups {
 
   ModernGroup.Factory factory() {
     return (groupId, seat) -> new StreamsGroup(groupId, seat, rules::of, cluster);
-  }
-
-  /** Registers the streams group handlers if streams groups are enabled. */
-  void serve(ApiTable table, KeyedShards<GroupShard> shards, InternalTopics internalTopics) {
-    if (served) {
-      table.serve(new StreamsGroupHeartbeatHandler(shards, internalTopics));
-      table.serve(new StreamsGroupDescribeHandler(shards));
-      table.serve(new StreamsGroupTopologyDescriptionUpdateHandler());
-    }
   }
 }

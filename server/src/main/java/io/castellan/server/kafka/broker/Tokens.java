@@ -4,15 +4,11 @@ import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.auth.TokenLogins;
 import io.castellan.server.config.TokenSettings;
-import io.castellan.server.kafka.ApiTable;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.TokenStore;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.delegation.DelegationToken;
 import io.castellan.server.kafka.delegation.TokenSecrets;
-import io.castellan.server.kafka.handler.CreateDelegationTokenHandler;
-import io.castellan.server.kafka.handler.DescribeDelegationTokenHandler;
-import io.castellan.server.kafka.handler.ExpireDelegationTokenHandler;
-import io.castellan.server.kafka.handler.RenewDelegationTokenHandler;
 import io.castellan.server.kafka.handler.TokenDesk;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -51,13 +47,9 @@ final class Tokens implements TokenLogins {
     this.clock = clock;
   }
 
-  /** Registers the delegation token handlers. */
-  void serve(ApiTable table, ClusterMember member) {
-    TokenDesk desk = new TokenDesk(settings, secrets, member, clock);
-    table.serve(new CreateDelegationTokenHandler(desk));
-    table.serve(new RenewDelegationTokenHandler(desk));
-    table.serve(new ExpireDelegationTokenHandler(desk));
-    table.serve(new DescribeDelegationTokenHandler(desk));
+  /** Returns the operations that the delegation token requests share. */
+  TokenDesk operations(MetadataCache metadataCache, ZkStores zkStores) {
+    return new TokenDesk(settings, secrets, metadataCache, zkStores, clock);
   }
 
   /**
@@ -67,34 +59,31 @@ final class Tokens implements TokenLogins {
    * @param lane runs the expiry check
    * @return a future that completes when all tokens are loaded
    */
-  CompletableFuture<Void> follow(ClusterMember member, Lane lane) {
+  CompletableFuture<Void> follow(MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
     if (secrets == null) {
       return CompletableFuture.completedFuture(null);
     }
-    store = member.tokens();
-    lane.execute(() -> lane.schedule(settings.checkMs(), () -> endInTime(member, lane)));
-    return member.tokens().follow();
+    store = tokenStore;
+    lane.execute(
+        () -> lane.schedule(settings.checkMs(), () -> endInTime(metadataCache, tokenStore, lane)));
+    return tokenStore.follow();
   }
 
-  private void endInTime(ClusterMember member, Lane lane) {
-    if (member.isController()) {
+  private void endInTime(MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
+    if (metadataCache.isController()) {
       long nowMs = clock.wallClockMs();
-      for (DelegationToken token : member.tokens().tokens().values()) {
+      for (DelegationToken token : tokenStore.tokens().values()) {
         if (token.isOver(nowMs)) {
-          member
-              .tokens()
-              .remove(
-                  token.id(),
-                  error ->
-                      log.info(
-                          "Removing expired delegation token tokenId={} error={}",
-                          token.id(),
-                          error));
+          tokenStore.remove(
+              token.id(),
+              error ->
+                  log.info(
+                      "Removing expired delegation token tokenId={} error={}", token.id(), error));
         }
       }
     }
-    credentials.keySet().removeIf(login -> !member.tokens().tokens().containsKey(login.tokenId));
-    lane.schedule(settings.checkMs(), () -> endInTime(member, lane));
+    credentials.keySet().removeIf(login -> !tokenStore.tokens().containsKey(login.tokenId));
+    lane.schedule(settings.checkMs(), () -> endInTime(metadataCache, tokenStore, lane));
   }
 
   @Override

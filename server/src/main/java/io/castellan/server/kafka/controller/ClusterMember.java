@@ -2,16 +2,11 @@ package io.castellan.server.kafka.controller;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.kafka.cluster.ClusterDelta;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
 import io.castellan.server.kafka.interbroker.BrokerLinks;
-import io.castellan.server.kafka.partition.IsrRequests;
 import io.castellan.server.kafka.partition.PartitionHost;
 import io.castellan.server.kafka.partition.ReplicationCounts;
-import io.castellan.server.kafka.txn.ProducerIdBlocks;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import io.castellan.server.kafka.znodes.ZnodeFormat;
 import io.castellan.server.lane.Lane;
@@ -28,23 +23,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This broker's membership in its cluster. It connects to ZooKeeper, resolves the cluster and
- * broker IDs, keeps the broker registered, runs for controller, and keeps the published cluster
- * image current. Owned by the controller lane; the public methods are thread-safe.
+ * The broker's life cycle in its cluster. It opens the ZooKeeper session, determines the broker and
+ * cluster ids, registers the broker (again after a session expires), takes part in controller
+ * elections, and performs the controlled shutdown. Owned by the controller lane; public methods may
+ * be called from any thread.
  *
  * <p>Call {@link #connect}, {@link #identify}, {@link #join} and {@link #close} in this order.
+ * Request handlers do not use this class, but the {@link MetadataCache}, {@link ZkStores} and
+ * {@link ControllerClient} that it creates.
  */
 public final class ClusterMember implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterMember.class);
@@ -52,27 +45,18 @@ public final class ClusterMember implements AutoCloseable {
 
   private final MemberSettings settings;
   private final BrokerLinks links;
-  private final ControllerLink controllerLink;
   private final Lane lane;
   private final SessionFile sessionFile;
   private final ZkClient zk;
   private final Znodes znodes;
-  private final ImageWaiters waiters;
-  private final AclStore accessRules;
-  private final TokenStore tokens;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final ControllerClient controllerClient;
   private final ReplicationCounts counts = new ReplicationCounts();
   private final SessionCounts sessionCounts = new SessionCounts();
   private final CompletableFuture<MemberIdentity> identified = new CompletableFuture<>();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
-  private final AtomicInteger newestEpoch = new AtomicInteger();
-  private volatile ClusterImage image = ClusterImage.empty("");
-  private volatile int brokerId = -1;
-  private volatile ZnodeFormat format;
-  private volatile long brokerEpoch = -1;
-  private ClusterDelta pending = new ClusterDelta();
-  private BiConsumer<ClusterImage, ClusterImage> imageListener = (before, after) -> {};
   private @Nullable Membership membership;
-  private volatile @Nullable ControllerTerms terms;
   private long sessionId;
   private boolean closed;
 
@@ -86,11 +70,11 @@ public final class ClusterMember implements AutoCloseable {
       Lane lane,
       @Nullable Path sessionFile) {
     this.settings = settings;
-    this.format = settings.format();
+
     this.links = links;
     this.lane = lane;
     this.sessionFile = new SessionFile(sessionFile);
-    this.waiters = new ImageWaiters(lane);
+    this.metadataCache = new MetadataCache(lane, this::onImagePublished);
     ZooKeeperConnect connect = settings.config().zooKeeper();
     ZkSettings zkSettings =
         new ZkSettings(connect.chroot(), connect.sessionTimeoutMs())
@@ -99,16 +83,11 @@ public final class ClusterMember implements AutoCloseable {
             .withAbandoned(this.sessionFile.read());
     this.zk = ZkClient.start(servers, zkSettings, lane, sessionCounts.of(new Listener()));
     this.znodes = new Znodes(zk, new ZnodeAccess(connect.setsAcls()));
-    this.accessRules = new AclStore(znodes, lane, lane.clock()::wallClockMs);
-    this.tokens = new TokenStore(znodes, lane, lane.clock()::wallClockMs);
-    this.controllerLink =
-        new ControllerLink(
-            this::current,
-            links,
-            () -> settings.link(brokerId),
-            settings.config().listeners(),
-            lane,
-            this::onControllerGone);
+    this.zkStores =
+        new ZkStores(znodes, settings.format(), lane, metadataCache, this::activeController);
+    this.controllerClient =
+        new ControllerClient(
+            settings, links, lane, metadataCache, zkStores, this::onControllerGone);
   }
 
   /**
@@ -145,13 +124,12 @@ public final class ClusterMember implements AutoCloseable {
                 .run(
                     storedBrokerId,
                     (clusterId, id) -> {
-                      brokerId = id;
-                      image = ClusterImage.empty(clusterId);
+                      metadataCache.onIdentified(clusterId, id);
                       ClusterFormat.find(
                           znodes,
                           settings,
                           found -> {
-                            format = found;
+                            zkStores.onFormat(found);
                             identified.complete(new MemberIdentity(clusterId, id));
                           });
                     }));
@@ -186,84 +164,16 @@ public final class ClusterMember implements AutoCloseable {
         });
   }
 
-  /** Returns the latest published cluster image. */
-  public ClusterImage image() {
-    return image;
+  public MetadataCache metadataCache() {
+    return metadataCache;
   }
 
-  /** Returns this broker's ID, or -1 before {@link #identify} completes. */
-  public int brokerId() {
-    return brokerId;
+  public ZkStores zkStores() {
+    return zkStores;
   }
 
-  /**
-   * Returns this broker's epoch, which is the czxid of its registration, or -1 before it is
-   * registered.
-   */
-  public long brokerEpoch() {
-    return brokerEpoch;
-  }
-
-  /**
-   * Records the epoch of a controller request.
-   *
-   * @return the highest controller epoch that this broker has seen or held
-   */
-  public int onControllerEpoch(int epoch) {
-    ControllerTerms own = this.terms;
-    int elected = own == null ? 0 : own.lastEpoch();
-    return newestEpoch.accumulateAndGet(Math.max(epoch, elected), Math::max);
-  }
-
-  /**
-   * Applies an UpdateMetadata request from the controller on another broker.
-   *
-   * @param update computes the delta from the current image
-   * @param onPublished runs on the controller lane once the image contains the change
-   */
-  public void onNews(Function<ClusterImage, ClusterDelta> news, Runnable whenShown) {
-    lane.execute(() -> show(news.apply(current()), whenShown));
-  }
-
-  private void show(ClusterDelta news, Runnable whenShown) {
-    publish(news);
-    publishPending();
-    whenShown.run();
-  }
-
-  /**
-   * Loads the user configs into the image. Clients may authenticate before the broker has joined,
-   * and they do not retry if their user is unknown. After joining, these configs are kept current.
-   */
-  public CompletableFuture<Void> readUsers() {
-    CompletableFuture<Void> known = new CompletableFuture<>();
-    lane.execute(
-        () -> new ClusterReader(znodes).users(users -> show(users, () -> known.complete(null))));
-    return known;
-  }
-
-  /** Returns whether the image names this broker as the controller. */
-  public boolean isController() {
-    return brokerId >= 0 && image.controllerId() == brokerId;
-  }
-
-  /**
-   * Runs an action against the local controller.
-   *
-   * @param action runs on the controller lane; receives null if another broker is the controller or
-   *     this one has not loaded the cluster state yet
-   */
-  public void askController(Consumer<@Nullable ControllerDesk> asker) {
-    lane.execute(
-        () -> {
-          ControllerDriver elected = driver();
-          asker.accept(elected != null && elected.isActive() ? new ControllerDesk(elected) : null);
-        });
-  }
-
-  /** Returns whether the cluster's topics have IDs. Valid once {@link #identify} completes. */
-  public boolean givesTopicIds() {
-    return format.topicIds();
+  public ControllerClient controllerClient() {
+    return controllerClient;
   }
 
   /** Returns the replication counters, to which the controller contributes. */
@@ -276,95 +186,6 @@ public final class ClusterMember implements AutoCloseable {
     return sessionCounts;
   }
 
-  public MemberSettings settings() {
-    return settings;
-  }
-
-  /** Returns a writer for topics, partitions and their configs. */
-  public TopicAdmin topicAdmin() {
-    return new TopicAdmin(this, znodes, lane, format);
-  }
-
-  /** Returns a writer for entity configs. */
-  public EntityAdmin entityAdmin() {
-    return new EntityAdmin(znodes, lane);
-  }
-
-  /** Returns a writer for the finalized features. */
-  public FeatureAdmin featureAdmin() {
-    return new FeatureAdmin(znodes, lane, format, this::publish, this::publishPending);
-  }
-
-  /** Returns the ACL store, which loads and tracks ACLs only on request. */
-  public AclStore accessRules() {
-    return accessRules;
-  }
-
-  /** Returns the delegation token store, which loads and tracks tokens only on request. */
-  public TokenStore tokens() {
-    return tokens;
-  }
-
-  /** Returns the source of producer ID blocks for this broker. */
-  public ProducerIdBlocks producerIdBlocks() {
-    ProducerIdBlocks znode = new ZnodeProducerIds(znodes, lane, this::brokerId);
-    return settings.protocol().isAtLeast(ControllerProducerIds.SINCE)
-        ? new ControllerProducerIds(
-            () -> new AllocateProducerIds.Request(brokerId, brokerEpoch),
-            () -> isController() ? null : controllerLink.link(),
-            znode,
-            lane)
-        : znode;
-  }
-
-  /** Returns the channel through which local leaders submit ISR changes. */
-  public IsrRequests isrRequests() {
-    return settings.protocol().isAtLeast(ControllerIsrRequests.SINCE)
-        ? new ControllerIsrRequests(this, controllerLink, lane)
-        : new ZnodeIsrRequests(znodes, format, lane);
-  }
-
-  /** Returns a source of producer ID blocks on behalf of another broker. */
-  public ProducerIdBlocks producerIdBlocks(int otherBrokerId) {
-    return new ZnodeProducerIds(znodes, lane, () -> otherBrokerId);
-  }
-
-  /** Returns the store for ZooKeeper-based offsets of Kafka 0.8 consumers. */
-  public ZooKeeperOffsets offsets() {
-    return new ZnodeOffsets(znodes, lane);
-  }
-
-  /**
-   * Waits until the cluster image satisfies a condition.
-   *
-   * @param onSatisfied runs on the controller lane with the first image that satisfies it
-   * @param onTimeout runs on the controller lane instead if the timeout expires
-   */
-  public void await(
-      Predicate<ClusterImage> wanted,
-      long timeoutMs,
-      Consumer<ClusterImage> shown,
-      Runnable timedOut) {
-    lane.execute(() -> waiters.await(current(), wanted, timeoutMs, shown, timedOut));
-  }
-
-  /**
-   * Sets the single image listener.
-   *
-   * @param listener called on the controller lane with the previous and the new image
-   */
-  public void onImage(BiConsumer<ClusterImage, ClusterImage> listener) {
-    lane.execute(() -> imageListener = listener);
-  }
-
-  /**
-   * Notifies the controller that a log directory has failed (KIP-112) or that failed logs have
-   * recovered. The controller then checks each replica.
-   */
-  public void reportLogDirectory() {
-    lane.execute(() -> Registration.reportDirectory(znodes, brokerId));
-  }
-
   /**
    * Moves partition leadership and the controller role to other brokers before shutdown.
    *
@@ -373,13 +194,14 @@ public final class ClusterMember implements AutoCloseable {
    */
   public CompletableFuture<Void> relinquish() {
     return joined.isDone() && !joined.isCompletedExceptionally()
-        ? Farewell.say(this, controllerLink, lane).thenRun(() -> lane.execute(this::retire))
+        ? Farewell.say(settings, metadataCache, controllerClient, lane)
+            .thenRun(() -> lane.execute(this::retire))
         : CompletableFuture.completedFuture(null);
   }
 
   private void retire() {
     Membership member = membership;
-    if (member != null && current().brokers().size() > 1) {
+    if (member != null && metadataCache.current().brokers().size() > 1) {
       member.election.retire();
     }
   }
@@ -391,10 +213,7 @@ public final class ClusterMember implements AutoCloseable {
         () -> {
           closed = true;
           znodes.close();
-          if (terms != null) {
-            terms.close();
-          }
-          controllerLink.close();
+          controllerClient.close();
         });
     if (zk.end()) {
       // Otherwise the next process closes the session, as after a kill.
@@ -403,7 +222,7 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   private void begin() {
-    lane.onDrained(this::publishPending);
+    lane.onDrained(metadataCache::publishPending);
     int timeoutMs = settings.config().zooKeeper().connectionTimeoutMs();
     Timer unused =
         lane.schedule(
@@ -423,6 +242,8 @@ public final class ClusterMember implements AutoCloseable {
 
   private void joinOnLane(
       PartitionHost host, Supplier<List<BrokerEndpoint>> places, BooleanSupplier mayLackRecords) {
+    int brokerId = metadataCache.brokerId();
+    ZnodeFormat format = zkStores.format();
     Registration registration =
         new Registration(
             znodes,
@@ -440,31 +261,34 @@ public final class ClusterMember implements AutoCloseable {
             settings,
             format,
             znodes,
-            new Announcements(host, this::current, this::publish, lane),
+            new Announcements(host, metadataCache::current, metadataCache::publish, lane),
             host,
             counts,
             links,
             lane,
-            this::current,
-            this::publish,
+            metadataCache::current,
+            metadataCache::publish,
             () -> requireNonNull(membership).election.onFenced());
-    terms = term;
+    controllerClient.onJoined(term);
     membership =
         new Membership(
             registration,
             new Election(
-                znodes, brokerId, lane.clock()::wallClockMs, () -> onControllerEpoch(0), term),
+                znodes,
+                brokerId,
+                lane.clock()::wallClockMs,
+                () -> controllerClient.onControllerEpoch(0),
+                term),
             new ConfigChanges(
                 znodes,
                 lane.clock()::wallClockMs,
-                this::publish,
+                metadataCache::publish,
                 (topic, config) -> onTopicConfig(host, topic, config),
                 term::onClusterConfig,
                 this::onUnknownFeature));
     enter(membership);
-    waiters.await(
-        current(),
-        candidate -> candidate.controllerId() >= 0,
+    metadataCache.awaitOnLane(
+        shown -> shown.controllerId() >= 0,
         Long.MAX_VALUE >> 24,
         matched -> joined.complete(null),
         () -> {});
@@ -472,7 +296,7 @@ public final class ClusterMember implements AutoCloseable {
 
   private void onTopicConfig(PartitionHost host, String topic, Map<String, String> config) {
     host.updateTopicConfig(topic, config);
-    ControllerDriver elected = driver();
+    ControllerDriver elected = activeController();
     if (elected != null) {
       elected.onTopicConfig(topic);
     }
@@ -486,7 +310,7 @@ public final class ClusterMember implements AutoCloseable {
   private void register(Membership member) {
     member.registration.register(
         epoch -> {
-          brokerEpoch = epoch;
+          controllerClient.onRegistered(epoch);
           member.election.look();
         },
         why -> onRegistrationFailed(member, why));
@@ -518,43 +342,20 @@ public final class ClusterMember implements AutoCloseable {
     joined.completeExceptionally(failure);
   }
 
+  private void onImagePublished(ClusterImage image) {
+    if (membership != null && !closed) {
+      controllerClient.link().onImage(image.controllerId() != metadataCache.brokerId());
+    }
+  }
+
+  private @Nullable ControllerDriver activeController() {
+    return controllerClient.driver();
+  }
+
   private void onControllerGone(int controllerId) {
     if (membership != null && !closed) {
       membership.election.depose(controllerId);
     }
-  }
-
-  private void publish(ClusterDelta delta) {
-    pending.add(delta);
-  }
-
-  private void publishPending() {
-    if (!pending.isEmpty()) {
-      ClusterDelta delta = pending;
-      pending = new ClusterDelta();
-      ClusterImage before = image;
-      image = before.apply(delta);
-      if (membership != null && !closed) {
-        controllerLink.onImage(image.controllerId() != brokerId);
-      }
-      imageListener.accept(before, image);
-      waiters.onImage(image);
-    }
-  }
-
-  /** Publishes pending changes and returns the image. Must be called on the lane. */
-  private ClusterImage current() {
-    publishPending();
-    return image;
-  }
-
-  /**
-   * Returns the active controller's driver, or null if this broker is not the controller. Must be
-   * called on the lane.
-   */
-  @Nullable ControllerDriver driver() {
-    lane.assertOwner();
-    return terms == null ? null : terms.driver();
   }
 
   /** Handles ZooKeeper session and watch events on the lane. */
@@ -577,8 +378,7 @@ public final class ClusterMember implements AutoCloseable {
       if (closed) {
         return;
       }
-      accessRules.onExpired();
-      tokens.onExpired();
+      zkStores.onExpired();
       if (membership != null) {
         membership.registration.onExpired(sessionId);
         membership.election.onExpired();
@@ -597,13 +397,13 @@ public final class ClusterMember implements AutoCloseable {
     public void onEvent(EventType type, String path) {
       // ACLs and tokens are watched before the broker joins, and a skipped event would not re-arm
       // its watch.
-      if (closed || accessRules.onEvent(path) || tokens.onEvent(path) || membership == null) {
+      if (closed || zkStores.onEvent(path) || membership == null) {
         return;
       }
       if (Election.isConcernedBy(path)) {
         membership.election.look();
       } else if (!membership.configs.onEvent(path)) {
-        ControllerDriver elected = driver();
+        ControllerDriver elected = activeController();
         if (elected != null) {
           elected.onEvent(type, path);
         }

@@ -46,7 +46,7 @@ final class ControllerIsrRequests implements IsrRequests {
   private static final int FIRST_WITH_TOPIC_IDS = 2;
   private static final int FIRST_WITH_EPOCHS = 3;
 
-  private final ClusterMember member;
+  private final ControllerClient controllerClient;
   private final ControllerLink controller;
   private final Lane lane;
   private final Map<TopicPartition, Ask> waiting = new LinkedHashMap<>();
@@ -57,8 +57,8 @@ final class ControllerIsrRequests implements IsrRequests {
 
   private record Ask(Uuid topicId, IsrChange change, Consumer<IsrAnswer> whenDone) {}
 
-  ControllerIsrRequests(ClusterMember member, ControllerLink controller, Lane lane) {
-    this.member = member;
+  ControllerIsrRequests(ControllerClient controllerClient, ControllerLink controller, Lane lane) {
+    this.controllerClient = controllerClient;
     this.controller = controller;
     this.lane = lane;
   }
@@ -78,7 +78,7 @@ final class ControllerIsrRequests implements IsrRequests {
             lane.execute(
                 () -> {
                   sending = false;
-                  member.askController(this::send);
+                  controllerClient.askController(this::send);
                 });
           }
         });
@@ -101,7 +101,7 @@ final class ControllerIsrRequests implements IsrRequests {
   private IsrAsk toIsrChangeRequest(TopicPartition topicPartition, IsrChange change) {
     return new IsrAsk(
         topicPartition,
-        member.brokerId(),
+        controllerClient.brokerId(),
         change.isr(),
         change.brokerEpochs(),
         change.leaderEpoch(),
@@ -218,7 +218,7 @@ final class ControllerIsrRequests implements IsrRequests {
                 .partitions()
                 .add(partition(partition.partition(), ask.change, spoken)));
     return new AlterPartition.Request(
-        member.brokerId(), member.brokerEpoch(), List.copyOf(topics.values()));
+        controllerClient.brokerId(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
   }
 
   private static PartitionData partition(int partition, IsrChange change, int spoken) {

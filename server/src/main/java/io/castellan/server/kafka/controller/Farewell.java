@@ -23,7 +23,8 @@ final class Farewell {
 
   private static final int LEAST_WAIT_MS = 1000;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ControllerClient controllerClient;
   private final ControllerLink controller;
   private final int version;
   private final long backoffMs;
@@ -33,14 +34,16 @@ final class Farewell {
   private @Nullable Timer limit;
 
   private Farewell(
-      ClusterMember member,
-      ControllerLink controller,
-      ControllerSettings.Shutdown settings,
+      MemberSettings brokerSettings,
+      MetadataCache metadataCache,
+      ControllerClient controllerClient,
       Lane lane,
       Runnable done) {
-    this.member = member;
-    this.controller = controller;
-    this.version = ControlVersions.of(member.settings().protocol()).controlledShutdown();
+    ControllerSettings.Shutdown settings = brokerSettings.config().controller().shutdown();
+    this.metadataCache = metadataCache;
+    this.controllerClient = controllerClient;
+    this.controller = controllerClient.link();
+    this.version = ControlVersions.of(brokerSettings.protocol()).controlledShutdown();
     this.attemptsLeft = settings.attempts();
     this.backoffMs = settings.backoffMs();
     this.lane = lane;
@@ -52,12 +55,16 @@ final class Farewell {
    *
    * @return a future that completes when leadership has moved or the retries are exhausted
    */
-  static CompletableFuture<Void> say(ClusterMember member, ControllerLink controller, Lane lane) {
+  static CompletableFuture<Void> say(
+      MemberSettings brokerSettings,
+      MetadataCache metadataCache,
+      ControllerClient controllerClient,
+      Lane lane) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    ControllerSettings.Shutdown settings = member.settings().config().controller().shutdown();
-    if (settings.enabled()) {
+    if (brokerSettings.config().controller().shutdown().enabled()) {
       Farewell farewell =
-          new Farewell(member, controller, settings, lane, () -> done.complete(null));
+          new Farewell(
+              brokerSettings, metadataCache, controllerClient, lane, () -> done.complete(null));
       lane.execute(farewell::say);
     } else {
       done.complete(null);
@@ -67,20 +74,20 @@ final class Farewell {
 
   /** Makes one attempt. */
   private void say() {
-    if (member.image().brokers().size() < 2) {
+    if (metadataCache.image().brokers().size() < 2) {
       done.run(); // No other broker can take over.
       return;
     }
     // If the whole cluster stops at once, there may be no controller left to respond.
     limit = lane.schedule(Math.max(LEAST_WAIT_MS, backoffMs), () -> tryAgain("request timed out"));
     int mine = attemptsLeft;
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             sayToOther(mine);
           } else {
             desk.relieve(
-                member.brokerId(),
+                controllerClient.brokerId(),
                 remaining ->
                     onAttemptResult(
                         mine,
@@ -99,7 +106,7 @@ final class Farewell {
     link.send(
         ApiKey.CONTROLLED_SHUTDOWN,
         version,
-        new ControlledShutdown.Request(member.brokerId(), member.brokerEpoch()),
+        new ControlledShutdown.Request(controllerClient.brokerId(), controllerClient.brokerEpoch()),
         ControlledShutdown.Response.class,
         new Reply<ControlledShutdown.Response>() {
           @Override

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,13 +33,20 @@ import org.slf4j.LoggerFactory;
 public final class TopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(TopicAdmin.class);
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final Supplier<@Nullable ControllerDriver> activeController;
   private final Znodes znodes;
   private final Executor lane;
   private final ZnodeFormat format;
 
-  TopicAdmin(ClusterMember member, Znodes znodes, Executor lane, ZnodeFormat format) {
-    this.member = member;
+  TopicAdmin(
+      MetadataCache metadataCache,
+      Supplier<@Nullable ControllerDriver> activeController,
+      Znodes znodes,
+      Executor lane,
+      ZnodeFormat format) {
+    this.metadataCache = metadataCache;
+    this.activeController = activeController;
     this.znodes = znodes;
     this.lane = lane;
     this.format = format;
@@ -214,7 +222,7 @@ public final class TopicAdmin {
    * ClusterMember#await}.
    */
   public boolean isToBeDeleted(String topic) {
-    ControllerDriver elected = member.driver();
+    ControllerDriver elected = activeController.get();
     return elected != null && elected.controller().isToBeDeleted(topic);
   }
 
@@ -223,7 +231,7 @@ public final class TopicAdmin {
    * called on the controller lane.
    */
   public boolean isDeletionHeldUp(String topic) {
-    ControllerDriver elected = member.driver();
+    ControllerDriver elected = activeController.get();
     return elected != null && elected.controller().isDeletionHeldUp(topic);
   }
 
@@ -255,7 +263,7 @@ public final class TopicAdmin {
     lane.execute(
         () ->
             new ClusterReader(znodes)
-                .topicConfigs(topics, configs -> member.onNews(image -> configs, then)));
+                .topicConfigs(topics, configs -> metadataCache.onNews(image -> configs, then)));
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
 import io.castellan.server.kafka.Answer;
@@ -37,21 +36,6 @@ public final class AddOffsetsToTxnHandler
   public AddOffsetsToTxnHandler(KeyedShards<TxnShard> transactions, IntSupplier offsetsPartitions) {
     this.transactions = transactions;
     this.offsetsPartitions = offsetsPartitions;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ADD_OFFSETS_TO_TXN;
-  }
-
-  @Override
-  public Class<AddOffsetsToTxn.Request> requestType() {
-    return AddOffsetsToTxn.Request.class;
-  }
-
-  @Override
-  public Class<AddOffsetsToTxn.Response> responseType() {
-    return AddOffsetsToTxn.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Request.Topic;
@@ -47,21 +46,6 @@ public final class AddPartitionsToTxnHandler
       KeyedShards<TxnShard> transactions, Supplier<ClusterImage> cluster) {
     this.transactions = transactions;
     this.cluster = cluster;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ADD_PARTITIONS_TO_TXN;
-  }
-
-  @Override
-  public Class<AddPartitionsToTxn.Request> requestType() {
-    return AddPartitionsToTxn.Request.class;
-  }
-
-  @Override
-  public Class<AddPartitionsToTxn.Response> responseType() {
-    return AddPartitionsToTxn.Response.class;
   }
 
   @Override

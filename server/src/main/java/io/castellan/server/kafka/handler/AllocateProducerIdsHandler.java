@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
+import io.castellan.server.kafka.controller.ZkStores;
 
 /**
  * Handles AllocateProducerIds: the controller gives a broker a block of producer IDs (KIP-730).
@@ -18,25 +18,12 @@ import io.castellan.server.kafka.controller.ClusterMember;
  */
 public final class AllocateProducerIdsHandler
     implements Handler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
-  private final ClusterMember member;
+  private final ZkStores zkStores;
+  private final ControllerClient controllerClient;
 
-  public AllocateProducerIdsHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALLOCATE_PRODUCER_IDS;
-  }
-
-  @Override
-  public Class<AllocateProducerIds.Request> requestType() {
-    return AllocateProducerIds.Request.class;
-  }
-
-  @Override
-  public Class<AllocateProducerIds.Response> responseType() {
-    return AllocateProducerIds.Response.class;
+  public AllocateProducerIdsHandler(ZkStores zkStores, ControllerClient controllerClient) {
+    this.zkStores = zkStores;
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -48,14 +35,14 @@ public final class AllocateProducerIdsHandler
       answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             answer.send(failed(ErrorCode.NOT_CONTROLLER));
           } else if (!desk.knows(request.brokerId(), request.brokerEpoch())) {
             answer.send(failed(ErrorCode.STALE_BROKER_EPOCH));
           } else {
-            member
+            zkStores
                 .producerIdBlocks(request.brokerId())
                 .reserve(
                     block ->

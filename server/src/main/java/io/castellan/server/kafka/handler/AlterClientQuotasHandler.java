@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Request;
@@ -15,7 +14,8 @@ import io.castellan.server.kafka.admin.QuotaChange;
 import io.castellan.server.kafka.admin.QuotaFilter;
 import io.castellan.server.kafka.admin.QuotaPaths;
 import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.quota.QuotaRules;
 import io.castellan.server.net.SlowTasks;
@@ -41,25 +41,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AlterClientQuotasHandler
     implements Handler<Request, AlterClientQuotas.Response> {
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
 
-  public AlterClientQuotasHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_CLIENT_QUOTAS;
-  }
-
-  @Override
-  public Class<Request> requestType() {
-    return Request.class;
-  }
-
-  @Override
-  public Class<AlterClientQuotas.Response> responseType() {
-    return AlterClientQuotas.Response.class;
+  public AlterClientQuotasHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
   }
 
   @Override
@@ -134,7 +121,7 @@ public final class AlterClientQuotasHandler
     QuotaEntity entity = QuotaChange.entity(parts);
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
-    EntityChange change = new EntityChange(member, QuotaPaths.of(entity));
+    EntityChange change = new EntityChange(metadataCache, zkStores, QuotaPaths.of(entity));
     Runnable apply =
         () ->
             change.apply(before -> QuotaChange.apply(entity, before, changes), validateOnly, done);

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.AlterConfigs.Response.ResourceResponse;
@@ -10,7 +9,8 @@ import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,23 +33,9 @@ public final class AlterConfigsHandler
    * @param config provides the defaults that topics inherit
    * @param trial validates listener changes
    */
-  public AlterConfigsHandler(ClusterMember member, BrokerConfig config, ListenerTrial trial) {
-    this.alteration = new ConfigAlteration(member, config, trial);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_CONFIGS;
-  }
-
-  @Override
-  public Class<AlterConfigs.Request> requestType() {
-    return AlterConfigs.Request.class;
-  }
-
-  @Override
-  public Class<AlterConfigs.Response> responseType() {
-    return AlterConfigs.Response.class;
+  public AlterConfigsHandler(
+      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, ListenerTrial trial) {
+    this.alteration = new ConfigAlteration(metadataCache, zkStores, config, trial);
   }
 
   @Override

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.handler;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterPartition;
@@ -17,8 +16,9 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.cluster.IsrAsk;
 import io.castellan.server.kafka.cluster.IsrVerdict;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.controller.ControllerDesk;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.znodes.PartitionStateZnode;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,25 +38,12 @@ public final class AlterPartitionHandler
   private static final int FIRST_WITH_TOPIC_IDS = 2;
   private static final int FIRST_WITH_EPOCHS = 3;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ControllerClient controllerClient;
 
-  public AlterPartitionHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_PARTITION;
-  }
-
-  @Override
-  public Class<AlterPartition.Request> requestType() {
-    return AlterPartition.Request.class;
-  }
-
-  @Override
-  public Class<AlterPartition.Response> responseType() {
-    return AlterPartition.Response.class;
+  public AlterPartitionHandler(MetadataCache metadataCache, ControllerClient controllerClient) {
+    this.metadataCache = metadataCache;
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -68,7 +55,7 @@ public final class AlterPartitionHandler
       answer.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             answer.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
@@ -128,7 +115,7 @@ public final class AlterPartitionHandler
    * unknown topic error does not retry until its epoch changes.
    */
   private @Nullable String name(ControllerDesk desk, Uuid topicId) {
-    TopicImage topic = member.image().topic(topicId);
+    TopicImage topic = metadataCache.image().topic(topicId);
     return topic == null ? desk.topicName(topicId) : topic.name();
   }
 

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
@@ -14,7 +13,7 @@ import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.cluster.Objection;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.controller.ControllerDesk;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,25 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AlterPartitionReassignmentsHandler
     implements Handler<AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
-  private final ClusterMember member;
+  private final ControllerClient controllerClient;
 
-  public AlterPartitionReassignmentsHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_PARTITION_REASSIGNMENTS;
-  }
-
-  @Override
-  public Class<AlterPartitionReassignments.Request> requestType() {
-    return AlterPartitionReassignments.Request.class;
-  }
-
-  @Override
-  public Class<AlterPartitionReassignments.Response> responseType() {
-    return AlterPartitionReassignments.Response.class;
+  public AlterPartitionReassignmentsHandler(ControllerClient controllerClient) {
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -65,7 +49,7 @@ public final class AlterPartitionReassignmentsHandler
             ReassignableTopic::partitions,
             ReassignablePartition::partitionIndex,
             ReassignableTopic::new);
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             answer.send(notController());

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterReplicaLogDir;
@@ -41,21 +40,6 @@ public final class AlterReplicaLogDirsHandler
   public AlterReplicaLogDirsHandler(LogMover mover, ClusterLookup cluster) {
     this.mover = mover;
     this.cluster = cluster;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_REPLICA_LOG_DIRS;
-  }
-
-  @Override
-  public Class<AlterReplicaLogDirs.Request> requestType() {
-    return AlterReplicaLogDirs.Request.class;
-  }
-
-  @Override
-  public Class<AlterReplicaLogDirs.Response> responseType() {
-    return AlterReplicaLogDirs.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
@@ -52,21 +51,6 @@ public final class AlterShareGroupOffsetsHandler
     this.groups = new ShareGroups(shards);
     this.cluster = cluster;
     this.store = store;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_SHARE_GROUP_OFFSETS;
-  }
-
-  @Override
-  public Class<AlterShareGroupOffsets.Request> requestType() {
-    return AlterShareGroupOffsets.Request.class;
-  }
-
-  @Override
-  public Class<AlterShareGroupOffsets.Response> responseType() {
-    return AlterShareGroupOffsets.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialDeletion;
@@ -13,7 +12,8 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.znodes.EntityName;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,25 +35,12 @@ public final class AlterUserScramCredentialsHandler
   private static final int MIN_ITERATIONS = 4096;
   private static final int MAX_ITERATIONS = 16_384;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
 
-  public AlterUserScramCredentialsHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ALTER_USER_SCRAM_CREDENTIALS;
-  }
-
-  @Override
-  public Class<AlterUserScramCredentials.Request> requestType() {
-    return AlterUserScramCredentials.Request.class;
-  }
-
-  @Override
-  public Class<AlterUserScramCredentials.Response> responseType() {
-    return AlterUserScramCredentials.Response.class;
+  public AlterUserScramCredentialsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
   }
 
   @Override
@@ -72,7 +59,7 @@ public final class AlterUserScramCredentialsHandler
       String user = users.get(i);
       Consumer<AdminError> done =
           error -> outcomes.set(slot, new Result(user, error.code().code(), error.message()));
-      if (!member.isController()) {
+      if (!metadataCache.isController()) {
         done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
       } else if (!context.mayInCluster(Operation.ALTER)) {
         done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
@@ -152,7 +139,7 @@ public final class AlterUserScramCredentialsHandler
    */
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<AdminError> done) {
-    new EntityChange(member, "users/" + EntityName.write(user))
+    new EntityChange(metadataCache, zkStores, "users/" + EntityName.write(user))
         .apply(settings -> changed(settings, changes), false, done);
   }
 

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.kafka.Answer;
@@ -46,21 +45,6 @@ public final class ApiVersionsHandler
     this.table = table;
     this.brokerId = brokerId;
     this.clusterId = clusterId;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.API_VERSIONS;
-  }
-
-  @Override
-  public Class<ApiVersions.Request> requestType() {
-    return ApiVersions.Request.class;
-  }
-
-  @Override
-  public Class<ApiVersions.Response> responseType() {
-    return ApiVersions.Response.class;
   }
 
   @Override

@@ -18,7 +18,8 @@ import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.admin.TopicSettings;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.net.SlowTasks;
 import java.util.Collection;
 import java.util.HashSet;
@@ -37,15 +38,18 @@ import java.util.function.Predicate;
  * Kafka's messages.
  */
 final class ConfigAlteration {
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final BrokerConfig config;
   private final OwnConfigAlteration own;
   private final StoredPasswords passwords;
   private final ListenerTrial trial;
 
-  ConfigAlteration(ClusterMember member, BrokerConfig config, ListenerTrial trial) {
-    this.own = new OwnConfigAlteration(member, config);
-    this.member = member;
+  ConfigAlteration(
+      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, ListenerTrial trial) {
+    this.own = new OwnConfigAlteration(metadataCache, zkStores, config);
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.config = config;
     this.passwords = StoredPasswords.of(config.settings());
     this.trial = trial;
@@ -95,7 +99,7 @@ final class ConfigAlteration {
     // Password encryption is slow by design, and validation opens key stores, so both run on a
     // background thread.
     Executor executor = target.form == Form.ENCRYPTED ? SlowTasks.executor() : Runnable::run;
-    new EntityChange(member, target.entity, executor)
+    new EntityChange(metadataCache, zkStores, target.entity, executor)
         .apply(stored -> changed(target, stored, change), validateOnly, done);
   }
 
@@ -117,7 +121,7 @@ final class ConfigAlteration {
     try {
       return passwords.encode(after, stored);
     } catch (ConfigException e) {
-      throw invalid(String.valueOf(member.brokerId()), String.valueOf(e.getMessage()));
+      throw invalid(String.valueOf(metadataCache.brokerId()), String.valueOf(e.getMessage()));
     }
   }
 
@@ -130,7 +134,7 @@ final class ConfigAlteration {
           Form.PLAIN);
     }
     if (type == ConfigResources.BROKER) {
-      ConfigResources.checkBroker(name, member.brokerId());
+      ConfigResources.checkBroker(name, metadataCache.brokerId());
       String broker = name.isEmpty() ? BrokerLayers.DEFAULT_NAME : name;
       return new Target(
           "brokers/" + broker,
@@ -141,7 +145,7 @@ final class ConfigAlteration {
   }
 
   private BrokerLayers layers() {
-    return ConfigResources.layers(member, config);
+    return ConfigResources.layers(metadataCache, config);
   }
 
   private static void checkDynamic(String broker, Collection<String> names)
@@ -199,7 +203,7 @@ final class ConfigAlteration {
         trial.check(DynamicListeners.changed(now.file(), before, after));
       }
     } catch (ConfigException e) {
-      BrokerLayers stored = ConfigResources.shown(member, now);
+      BrokerLayers stored = ConfigResources.shown(metadataCache, now);
       Map<String, String> other = name.isEmpty() ? stored.dynamicBroker() : stored.dynamicDefault();
       throw invalid(name, BrokerLayers.told(e, now.file(), List.of(after, other)));
     }
@@ -229,7 +233,7 @@ final class ConfigAlteration {
           ErrorCode.INVALID_REQUEST, "Default topic resources are not allowed.");
     }
     TopicNames.checkForm(name);
-    if (member.image().topic(name) == null) {
+    if (metadataCache.image().topic(name) == null) {
       throw new RefusedException(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + name + "' does not exist.");
     }

@@ -5,7 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.BrokerLayers;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.znodes.EntityName;
 
 /** The wire codes of the config resource types, and helpers shared by the config handlers. */
@@ -43,21 +43,21 @@ final class ConfigResources {
   }
 
   /** Returns this broker's current config layers: static, cluster default and per-broker. */
-  static BrokerLayers layers(ClusterMember member, BrokerConfig config) {
-    ClusterImage image = member.image();
+  static BrokerLayers layers(MetadataCache metadataCache, BrokerConfig config) {
+    ClusterImage image = metadataCache.image();
     return BrokerLayers.usable(
         config.settings(),
         image.brokerConfig(BrokerLayers.DEFAULT_NAME),
-        image.brokerConfig(String.valueOf(member.brokerId())),
+        image.brokerConfig(String.valueOf(metadataCache.brokerId())),
         problem -> {}); // already logged when the config changed
   }
 
   /** Returns the layers for DescribeConfigs, which also include stored values that are invalid. */
-  static BrokerLayers shown(ClusterMember member, BrokerLayers layers) {
-    ClusterImage image = member.image();
+  static BrokerLayers shown(MetadataCache metadataCache, BrokerLayers layers) {
+    ClusterImage image = metadataCache.image();
     return layers.showing(
         image.brokerConfig(BrokerLayers.DEFAULT_NAME),
-        image.brokerConfig(String.valueOf(member.brokerId())));
+        image.brokerConfig(String.valueOf(metadataCache.brokerId())));
   }
 
   /** Returns the exception for an unsupported resource type. */

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
@@ -44,21 +43,6 @@ public final class ConsumerGroupDescribeHandler
       KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
     this.cluster = cluster;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CONSUMER_GROUP_DESCRIBE;
-  }
-
-  @Override
-  public Class<ConsumerGroupDescribe.Request> requestType() {
-    return ConsumerGroupDescribe.Request.class;
-  }
-
-  @Override
-  public Class<ConsumerGroupDescribe.Response> responseType() {
-    return ConsumerGroupDescribe.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
@@ -46,21 +45,6 @@ public final class ConsumerGroupHeartbeatHandler
   public ConsumerGroupHeartbeatHandler(KeyedShards<GroupShard> groups, Supplier<String> memberIds) {
     this.groups = groups;
     this.memberIds = memberIds;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CONSUMER_GROUP_HEARTBEAT;
-  }
-
-  @Override
-  public Class<ConsumerGroupHeartbeat.Request> requestType() {
-    return ConsumerGroupHeartbeat.Request.class;
-  }
-
-  @Override
-  public Class<ConsumerGroupHeartbeat.Response> responseType() {
-    return ConsumerGroupHeartbeat.Response.class;
   }
 
   @Override

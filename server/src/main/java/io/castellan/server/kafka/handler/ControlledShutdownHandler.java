@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.ControlledShutdown.Response.RemainingPartition;
@@ -8,7 +7,7 @@ import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
 import java.util.List;
 
 /**
@@ -20,25 +19,10 @@ import java.util.List;
  */
 public final class ControlledShutdownHandler
     implements Handler<ControlledShutdown.Request, ControlledShutdown.Response> {
-  private final ClusterMember member;
+  private final ControllerClient controllerClient;
 
-  public ControlledShutdownHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CONTROLLED_SHUTDOWN;
-  }
-
-  @Override
-  public Class<ControlledShutdown.Request> requestType() {
-    return ControlledShutdown.Request.class;
-  }
-
-  @Override
-  public Class<ControlledShutdown.Response> responseType() {
-    return ControlledShutdown.Response.class;
+  public ControlledShutdownHandler(ControllerClient controllerClient) {
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -50,7 +34,7 @@ public final class ControlledShutdownHandler
       answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             answer.send(failed(ErrorCode.NOT_CONTROLLER));

@@ -3,7 +3,9 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.cluster.ClusterDelta;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.partition.PartitionHost;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.Collection;
@@ -20,7 +22,9 @@ import java.util.function.Function;
 public final class ControllerOrders {
   private static final long ANY_BROKER_EPOCH = -1;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final ControllerClient controllerClient;
   private final PartitionHost host;
   private final PartitionTable partitions;
   private final Introduction introduction;
@@ -32,11 +36,18 @@ public final class ControllerOrders {
    * @param host applies partition state changes
    * @param partitions the partitions that this broker currently hosts
    */
-  public ControllerOrders(ClusterMember member, PartitionHost host, PartitionTable partitions) {
-    this.member = member;
+  public ControllerOrders(
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      ControllerClient controllerClient,
+      PartitionHost host,
+      PartitionTable partitions) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.controllerClient = controllerClient;
     this.host = host;
     this.partitions = partitions;
-    this.introduction = new Introduction(member, partitions);
+    this.introduction = new Introduction(metadataCache, zkStores, partitions);
   }
 
   /**
@@ -52,7 +63,7 @@ public final class ControllerOrders {
   }
 
   ClusterImage image() {
-    return member.image();
+    return metadataCache.image();
   }
 
   /**
@@ -62,10 +73,10 @@ public final class ControllerOrders {
    * @param brokerEpoch the broker epoch that the request is meant for, or -1 for any
    */
   ErrorCode judge(int controllerEpoch, long brokerEpoch) {
-    if (brokerEpoch != ANY_BROKER_EPOCH && brokerEpoch < member.brokerEpoch()) {
+    if (brokerEpoch != ANY_BROKER_EPOCH && brokerEpoch < controllerClient.brokerEpoch()) {
       return ErrorCode.STALE_BROKER_EPOCH;
     }
-    return controllerEpoch < member.onControllerEpoch(controllerEpoch)
+    return controllerEpoch < controllerClient.onControllerEpoch(controllerEpoch)
         ? ErrorCode.STALE_CONTROLLER_EPOCH
         : ErrorCode.NONE;
   }
@@ -77,7 +88,7 @@ public final class ControllerOrders {
    * @param whenShown runs once the new image is visible to clients
    */
   void publish(Function<ClusterImage, ClusterDelta> news, Runnable whenShown) {
-    member.onNews(
+    metadataCache.onNews(
         news,
         () -> {
           introduction.onNews();
@@ -90,7 +101,7 @@ public final class ControllerOrders {
    * sends no config change notification.
    */
   void learnSettings(Collection<String> topics, Runnable then) {
-    member
+    zkStores
         .topicAdmin()
         .learnConfigs(
             topics.stream().filter(topic -> partitions.ofTopic(topic).isEmpty()).toList(), then);

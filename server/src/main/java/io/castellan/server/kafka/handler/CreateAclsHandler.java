@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
@@ -34,21 +33,6 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
 
   public CreateAclsHandler(AclStore store) {
     this.store = store;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CREATE_ACLS;
-  }
-
-  @Override
-  public Class<CreateAcls.Request> requestType() {
-    return CreateAcls.Request.class;
-  }
-
-  @Override
-  public Class<CreateAcls.Response> responseType() {
-    return CreateAcls.Response.class;
   }
 
   /** The ACLs to add to one resource, and the indexes of their results in the response. */

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateDelegationToken;
@@ -25,21 +24,6 @@ public final class CreateDelegationTokenHandler
 
   public CreateDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CREATE_DELEGATION_TOKEN;
-  }
-
-  @Override
-  public Class<CreateDelegationToken.Request> requestType() {
-    return CreateDelegationToken.Request.class;
-  }
-
-  @Override
-  public Class<CreateDelegationToken.Response> responseType() {
-    return CreateDelegationToken.Response.class;
   }
 
   @Override

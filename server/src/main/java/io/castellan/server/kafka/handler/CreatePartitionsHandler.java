@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreatePartitions.Request.Assignment;
@@ -14,7 +13,8 @@ import io.castellan.server.kafka.admin.NewPartitions;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,25 +34,12 @@ public final class CreatePartitionsHandler
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 3;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
 
-  public CreatePartitionsHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CREATE_PARTITIONS;
-  }
-
-  @Override
-  public Class<CreatePartitions.Request> requestType() {
-    return CreatePartitions.Request.class;
-  }
-
-  @Override
-  public Class<CreatePartitions.Response> responseType() {
-    return CreatePartitions.Response.class;
+  public CreatePartitionsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
   }
 
   @Override
@@ -66,7 +53,7 @@ public final class CreatePartitionsHandler
       occurrences.merge(topic.name(), 1, Integer::sum);
       distinct.put(topic.name(), topic);
     }
-    ClusterImage image = member.image();
+    ClusterImage image = metadataCache.image();
     Outcomes<TopicResult> outcomes =
         new Outcomes<>(
             distinct.size(), results -> answer.send(new CreatePartitions.Response(0, results)));
@@ -78,7 +65,7 @@ public final class CreatePartitionsHandler
           error ->
               outcomes.set(
                   mine, new TopicResult(topic.name(), error.code().code(), error.message()));
-      if (!member.isController()) {
+      if (!metadataCache.isController()) {
         done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
       } else if (occurrences.getOrDefault(topic.name(), 1) > 1) {
         done.accept(new AdminError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
@@ -121,7 +108,7 @@ public final class CreatePartitionsHandler
       done.accept(new AdminError(ErrorCode.NONE, null));
       return;
     }
-    member
+    zkStores
         .topicAdmin()
         .addPartitions(
             topic.name(),
@@ -131,7 +118,7 @@ public final class CreatePartitionsHandler
                 done.accept(new AdminError(error, message(error, topic.name())));
                 return;
               }
-              member.await(
+              metadataCache.await(
                   now -> NewPartitions.areLed(now, topic.name(), added.keySet()),
                   request.timeoutMs(),
                   now -> done.accept(new AdminError(ErrorCode.NONE, null)),

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreateTopics;
@@ -21,7 +20,8 @@ import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,27 +45,14 @@ public final class CreateTopicsHandler
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 6;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final BrokerConfig config;
 
-  public CreateTopicsHandler(ClusterMember member, BrokerConfig config) {
-    this.member = member;
+  public CreateTopicsHandler(MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.config = config;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.CREATE_TOPICS;
-  }
-
-  @Override
-  public Class<CreateTopics.Request> requestType() {
-    return CreateTopics.Request.class;
-  }
-
-  @Override
-  public Class<CreateTopics.Response> responseType() {
-    return CreateTopics.Response.class;
   }
 
   @Override
@@ -88,7 +75,7 @@ public final class CreateTopicsHandler
     }
     AdminError tooMany = ChangeBudget.checkResources(distinct.size());
     ChangeBudget budget = new ChangeBudget();
-    ClusterImage image = member.image();
+    ClusterImage image = metadataCache.image();
     Outcomes<CreatableTopicResult> outcomes =
         new Outcomes<>(
             distinct.size(), topics -> answer.send(new CreateTopics.Response(0, topics)));
@@ -114,7 +101,7 @@ public final class CreateTopicsHandler
         }
         BrokerLayers layers =
             context.mayQuietly(Operation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
-                ? ConfigResources.layers(member, config)
+                ? ConfigResources.layers(metadataCache, config)
                 : null;
         create(planned, layers, request, made -> outcomes.set(slot, made));
       } catch (RefusedException e) {
@@ -125,7 +112,7 @@ public final class CreateTopicsHandler
 
   private @Nullable AdminError refusal(
       RequestContext context, CreateTopics.Request.CreatableTopic topic, int occurrences) {
-    if (!member.isController()) {
+    if (!metadataCache.isController()) {
       return new AdminError(ErrorCode.NOT_CONTROLLER, null);
     }
     if (occurrences > 1) {
@@ -176,7 +163,7 @@ public final class CreateTopicsHandler
       return;
     }
     String name = planned.name();
-    member
+    zkStores
         .topicAdmin()
         .createTopic(
             name,
@@ -189,7 +176,7 @@ public final class CreateTopicsHandler
               } else if (error != ErrorCode.NONE) {
                 done.accept(failed(name, AdminError.of(error)));
               } else {
-                member.await(
+                metadataCache.await(
                     now -> NewPartitions.areLed(now, name, planned.replicas().keySet()),
                     request.timeoutMs(),
                     now -> done.accept(made(planned, layers, id(now, name), ErrorCode.NONE)),
@@ -198,7 +185,7 @@ public final class CreateTopicsHandler
                             made(
                                 planned,
                                 layers,
-                                id(member.image(), name),
+                                id(metadataCache.image(), name),
                                 ErrorCode.REQUEST_TIMED_OUT)));
               }
             });

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteAcls;
 import io.castellan.kafka.protocol.message.DeleteAcls.Request.Filter;
@@ -38,21 +37,6 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
 
   public DeleteAclsHandler(AclStore store) {
     this.store = store;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_ACLS;
-  }
-
-  @Override
-  public Class<DeleteAcls.Request> requestType() {
-    return DeleteAcls.Request.class;
-  }
-
-  @Override
-  public Class<DeleteAcls.Response> responseType() {
-    return DeleteAcls.Response.class;
   }
 
   @Override

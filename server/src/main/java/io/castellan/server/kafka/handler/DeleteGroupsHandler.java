@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteGroups;
 import io.castellan.server.kafka.Answer;
@@ -27,21 +26,6 @@ public final class DeleteGroupsHandler
 
   public DeleteGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_GROUPS;
-  }
-
-  @Override
-  public Class<DeleteGroups.Request> requestType() {
-    return DeleteGroups.Request.class;
-  }
-
-  @Override
-  public Class<DeleteGroups.Response> responseType() {
-    return DeleteGroups.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.server.kafka.Answer;
@@ -27,21 +26,6 @@ public final class DeleteRecordsHandler
 
   public DeleteRecordsHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_RECORDS;
-  }
-
-  @Override
-  public Class<DeleteRecords.Request> requestType() {
-    return DeleteRecords.Request.class;
-  }
-
-  @Override
-  public Class<DeleteRecords.Response> responseType() {
-    return DeleteRecords.Response.class;
   }
 
   @Override

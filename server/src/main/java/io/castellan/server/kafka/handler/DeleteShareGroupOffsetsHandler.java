@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
@@ -49,21 +48,6 @@ public final class DeleteShareGroupOffsetsHandler
     this.groups = new ShareGroups(shards);
     this.cluster = cluster;
     this.store = store;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_SHARE_GROUP_OFFSETS;
-  }
-
-  @Override
-  public Class<DeleteShareGroupOffsets.Request> requestType() {
-    return DeleteShareGroupOffsets.Request.class;
-  }
-
-  @Override
-  public Class<DeleteShareGroupOffsets.Response> responseType() {
-    return DeleteShareGroupOffsets.Response.class;
   }
 
   @Override

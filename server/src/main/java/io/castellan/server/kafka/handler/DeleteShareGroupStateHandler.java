@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteShareGroupState;
 import io.castellan.server.kafka.Answer;
@@ -33,21 +32,6 @@ public final class DeleteShareGroupStateHandler
 
   public DeleteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_SHARE_GROUP_STATE;
-  }
-
-  @Override
-  public Class<DeleteShareGroupState.Request> requestType() {
-    return DeleteShareGroupState.Request.class;
-  }
-
-  @Override
-  public Class<DeleteShareGroupState.Response> responseType() {
-    return DeleteShareGroupState.Response.class;
   }
 
   @Override

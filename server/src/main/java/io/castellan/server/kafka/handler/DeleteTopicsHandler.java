@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteTopics;
@@ -12,8 +11,9 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.TopicAdmin;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -36,7 +36,8 @@ public final class DeleteTopicsHandler
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_STRICT = 5;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final boolean deletable;
 
   /**
@@ -44,24 +45,10 @@ public final class DeleteTopicsHandler
    *
    * @param deletable the value of {@code delete.topic.enable}
    */
-  public DeleteTopicsHandler(ClusterMember member, boolean deletable) {
-    this.member = member;
+  public DeleteTopicsHandler(MetadataCache metadataCache, ZkStores zkStores, boolean deletable) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.deletable = deletable;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DELETE_TOPICS;
-  }
-
-  @Override
-  public Class<DeleteTopics.Request> requestType() {
-    return DeleteTopics.Request.class;
-  }
-
-  @Override
-  public Class<DeleteTopics.Response> responseType() {
-    return DeleteTopics.Response.class;
   }
 
   @Override
@@ -72,7 +59,7 @@ public final class DeleteTopicsHandler
             wanted(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
     List<DeleteTopics.Request.DeleteTopicState> wanted = named.distinct();
-    ClusterImage image = member.image();
+    ClusterImage image = metadataCache.image();
     Outcomes<DeletableTopicResult> outcomes =
         new Outcomes<>(
             wanted.size(),
@@ -107,7 +94,7 @@ public final class DeleteTopicsHandler
       int timeoutMs,
       Consumer<DeletableTopicResult> done) {
     String asked = wanted.name();
-    if (!member.isController()) {
+    if (!metadataCache.isController()) {
       done.accept(outcome(asked, wanted.topicId(), ErrorCode.NOT_CONTROLLER, null));
       return;
     }
@@ -164,7 +151,7 @@ public final class DeleteTopicsHandler
   }
 
   private void request(TopicImage topic, int timeoutMs, Consumer<DeletableTopicResult> done) {
-    TopicAdmin admin = member.topicAdmin();
+    TopicAdmin admin = zkStores.topicAdmin();
     admin.requestDeletion(
         topic.name(),
         error -> {
@@ -172,7 +159,7 @@ public final class DeleteTopicsHandler
             done.accept(outcome(topic.name(), topic.id(), error, null));
             return;
           }
-          member.await(
+          metadataCache.await(
               now ->
                   isGone(now, topic)
                       && (!admin.isToBeDeleted(topic.name())

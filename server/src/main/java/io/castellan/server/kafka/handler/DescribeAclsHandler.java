@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.AclDescription;
@@ -26,21 +25,6 @@ public final class DescribeAclsHandler
 
   public DescribeAclsHandler(Supplier<AclTable> rules) {
     this.rules = rules;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_ACLS;
-  }
-
-  @Override
-  public Class<DescribeAcls.Request> requestType() {
-    return DescribeAcls.Request.class;
-  }
-
-  @Override
-  public Class<DescribeAcls.Response> responseType() {
-    return DescribeAcls.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Request.ComponentData;
@@ -33,21 +32,6 @@ public final class DescribeClientQuotasHandler
 
   public DescribeClientQuotasHandler(Supplier<QuotaRules> rules) {
     this.rules = rules;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_CLIENT_QUOTAS;
-  }
-
-  @Override
-  public Class<DescribeClientQuotas.Request> requestType() {
-    return DescribeClientQuotas.Request.class;
-  }
-
-  @Override
-  public Class<DescribeClientQuotas.Response> responseType() {
-    return DescribeClientQuotas.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeCluster.Response.Broker;
@@ -29,21 +28,6 @@ public final class DescribeClusterHandler
 
   public DescribeClusterHandler(Supplier<ClusterImage> image) {
     this.image = image;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_CLUSTER;
-  }
-
-  @Override
-  public Class<DescribeCluster.Request> requestType() {
-    return DescribeCluster.Request.class;
-  }
-
-  @Override
-  public Class<DescribeCluster.Response> responseType() {
-    return DescribeCluster.Response.class;
   }
 
   @Override

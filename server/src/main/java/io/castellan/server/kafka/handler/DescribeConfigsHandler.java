@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeConfigs.Response.ResourceResult;
@@ -18,7 +17,7 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.logging.LogLevels;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -43,27 +42,12 @@ public final class DescribeConfigsHandler
    */
   private static final int MAX_CACHED = 256;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
   private final BrokerConfig config;
 
-  public DescribeConfigsHandler(ClusterMember member, BrokerConfig config) {
-    this.member = member;
+  public DescribeConfigsHandler(MetadataCache metadataCache, BrokerConfig config) {
+    this.metadataCache = metadataCache;
     this.config = config;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_CONFIGS;
-  }
-
-  @Override
-  public Class<DescribeConfigs.Request> requestType() {
-    return DescribeConfigs.Request.class;
-  }
-
-  @Override
-  public Class<DescribeConfigs.Response> responseType() {
-    return DescribeConfigs.Response.class;
   }
 
   @Override
@@ -93,7 +77,7 @@ public final class DescribeConfigsHandler
   private final class Results extends AbstractList<Result> {
     private final RequestContext context;
     private final DescribeConfigs.Request request;
-    private final BrokerLayers layers = ConfigResources.layers(member, config);
+    private final BrokerLayers layers = ConfigResources.layers(metadataCache, config);
     private final Map<Source, List<ConfigDescription>> cache = new HashMap<>();
 
     Results(RequestContext context, DescribeConfigs.Request request) {
@@ -150,16 +134,16 @@ public final class DescribeConfigsHandler
         switch (resource.resourceType()) {
           case ConfigResources.TOPIC -> {
             TopicNames.checkForm(name);
-            if (member.image().topic(name) == null) {
+            if (metadataCache.image().topic(name) == null) {
               throw new RefusedException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
             }
-            yield member.image().topicConfig(name);
+            yield metadataCache.image().topicConfig(name);
           }
           case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER -> {
             if (name.isEmpty() && resource.resourceType() == ConfigResources.BROKER_LOGGER) {
               throw new RefusedException(ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
             }
-            ConfigResources.checkBroker(name, member.brokerId());
+            ConfigResources.checkBroker(name, metadataCache.brokerId());
             yield Map.of();
           }
           case ConfigResources.CLIENT_METRICS ->
@@ -177,8 +161,8 @@ public final class DescribeConfigsHandler
         case ConfigResources.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
         case ConfigResources.BROKER ->
             source.named
-                ? ConfigDescription.ofBroker(ConfigResources.shown(member, layers))
-                : ConfigDescription.ofBrokerDefaults(ConfigResources.shown(member, layers));
+                ? ConfigDescription.ofBroker(ConfigResources.shown(metadataCache, layers))
+                : ConfigDescription.ofBrokerDefaults(ConfigResources.shown(metadataCache, layers));
         case ConfigResources.BROKER_LOGGER -> ConfigDescription.ofLoggers(LogLevels.all());
         case ConfigResources.CLIENT_METRICS ->
             ConfigDescription.ofClientMetrics(source.config, layers);
@@ -197,7 +181,7 @@ public final class DescribeConfigsHandler
     if (resource.resourceName().isEmpty()) {
       throw new RefusedException(ErrorCode.INVALID_REQUEST, ifUnnamed);
     }
-    return member
+    return metadataCache
         .image()
         .entityConfigs()
         .getOrDefault(

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeDelegationToken;
@@ -30,21 +29,6 @@ public final class DescribeDelegationTokenHandler
 
   public DescribeDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_DELEGATION_TOKEN;
-  }
-
-  @Override
-  public Class<DescribeDelegationToken.Request> requestType() {
-    return DescribeDelegationToken.Request.class;
-  }
-
-  @Override
-  public Class<DescribeDelegationToken.Response> responseType() {
-    return DescribeDelegationToken.Response.class;
   }
 
   @Override

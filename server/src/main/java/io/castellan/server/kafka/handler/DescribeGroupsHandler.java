@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
@@ -33,21 +32,6 @@ public final class DescribeGroupsHandler
 
   public DescribeGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_GROUPS;
-  }
-
-  @Override
-  public Class<DescribeGroups.Request> requestType() {
-    return DescribeGroups.Request.class;
-  }
-
-  @Override
-  public Class<DescribeGroups.Response> responseType() {
-    return DescribeGroups.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs.Response.Partition;
@@ -61,21 +60,6 @@ public final class DescribeLogDirsHandler
     this.reads = new DiskReads(reads);
     this.table = table;
     this.directories = directories;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_LOG_DIRS;
-  }
-
-  @Override
-  public Class<DescribeLogDirs.Request> requestType() {
-    return DescribeLogDirs.Request.class;
-  }
-
-  @Override
-  public Class<DescribeLogDirs.Response> responseType() {
-    return DescribeLogDirs.Response.class;
   }
 
   @Override

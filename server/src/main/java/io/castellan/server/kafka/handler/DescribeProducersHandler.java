@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
@@ -28,21 +27,6 @@ public final class DescribeProducersHandler
 
   public DescribeProducersHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_PRODUCERS;
-  }
-
-  @Override
-  public Class<DescribeProducers.Request> requestType() {
-    return DescribeProducers.Request.class;
-  }
-
-  @Override
-  public Class<DescribeProducers.Response> responseType() {
-    return DescribeProducers.Response.class;
   }
 
   @Override

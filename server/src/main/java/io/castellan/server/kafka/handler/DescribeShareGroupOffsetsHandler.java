@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
@@ -58,21 +57,6 @@ public final class DescribeShareGroupOffsetsHandler
     this.cluster = cluster;
     this.store = store;
     this.ends = ends;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS;
-  }
-
-  @Override
-  public Class<DescribeShareGroupOffsets.Request> requestType() {
-    return DescribeShareGroupOffsets.Request.class;
-  }
-
-  @Override
-  public Class<DescribeShareGroupOffsets.Response> responseType() {
-    return DescribeShareGroupOffsets.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions.Request;
@@ -40,21 +39,6 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
   public DescribeTopicPartitionsHandler(Supplier<ClusterImage> image, int maxPartitions) {
     this.image = image;
     this.maxPartitions = maxPartitions;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_TOPIC_PARTITIONS;
-  }
-
-  @Override
-  public Class<Request> requestType() {
-    return Request.class;
-  }
-
-  @Override
-  public Class<Response> responseType() {
-    return Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TopicData;
@@ -30,21 +29,6 @@ public final class DescribeTransactionsHandler
 
   public DescribeTransactionsHandler(KeyedShards<TxnShard> transactions) {
     this.transactions = transactions;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_TRANSACTIONS;
-  }
-
-  @Override
-  public Class<DescribeTransactions.Request> requestType() {
-    return DescribeTransactions.Request.class;
-  }
-
-  @Override
-  public Class<DescribeTransactions.Response> responseType() {
-    return DescribeTransactions.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials.Request.UserName;
@@ -31,21 +30,6 @@ public final class DescribeUserScramCredentialsHandler
 
   public DescribeUserScramCredentialsHandler(Supplier<ClusterImage> image) {
     this.image = image;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS;
-  }
-
-  @Override
-  public Class<DescribeUserScramCredentials.Request> requestType() {
-    return DescribeUserScramCredentials.Request.class;
-  }
-
-  @Override
-  public Class<DescribeUserScramCredentials.Response> responseType() {
-    return DescribeUserScramCredentials.Response.class;
   }
 
   @Override

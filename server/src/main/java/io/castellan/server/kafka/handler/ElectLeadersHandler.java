@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.PartitionResult;
@@ -11,7 +10,7 @@ import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.cluster.ElectionType;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,25 +27,10 @@ public final class ElectLeadersHandler
     implements Handler<ElectLeaders.Request, ElectLeaders.Response> {
   private static final ElectionType[] TYPES = {ElectionType.PREFERRED, ElectionType.UNCLEAN};
 
-  private final ClusterMember member;
+  private final ControllerClient controllerClient;
 
-  public ElectLeadersHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.ELECT_LEADERS;
-  }
-
-  @Override
-  public Class<ElectLeaders.Request> requestType() {
-    return ElectLeaders.Request.class;
-  }
-
-  @Override
-  public Class<ElectLeaders.Response> responseType() {
-    return ElectLeaders.Response.class;
+  public ElectLeadersHandler(ControllerClient controllerClient) {
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -63,7 +47,7 @@ public final class ElectLeadersHandler
     }
     ElectionType type = TYPES[request.electionType()];
     List<TopicPartition> asked = asked(request);
-    member.askController(
+    controllerClient.askController(
         desk -> {
           if (desk == null) {
             Map<TopicPartition, ErrorCode> refused = new LinkedHashMap<>();

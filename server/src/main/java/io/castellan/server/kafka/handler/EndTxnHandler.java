@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.EndTxn;
 import io.castellan.server.kafka.Answer;
@@ -35,21 +34,6 @@ public final class EndTxnHandler implements Handler<EndTxn.Request, EndTxn.Respo
    */
   public EndTxnHandler(ProducerIds ids, KeyedShards<TxnShard> transactions) {
     this.epochs = new EpochRequests(ids, transactions);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.END_TXN;
-  }
-
-  @Override
-  public Class<EndTxn.Request> requestType() {
-    return EndTxn.Request.class;
-  }
-
-  @Override
-  public Class<EndTxn.Response> responseType() {
-    return EndTxn.Response.class;
   }
 
   @Override

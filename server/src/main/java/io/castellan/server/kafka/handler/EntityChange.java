@@ -4,8 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.ClusterMember;
 import io.castellan.server.kafka.controller.EntityAdmin;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.znodes.EntityName;
 import java.util.HashSet;
 import java.util.Map;
@@ -27,7 +28,8 @@ final class EntityChange {
   private static final String USERS = "users/";
   private static final AdminError DONE = new AdminError(ErrorCode.NONE, null);
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final String path;
   private final Executor executor;
 
@@ -47,8 +49,8 @@ final class EntityChange {
    *
    * @param path the entity's path under {@code /config}
    */
-  EntityChange(ClusterMember member, String path) {
-    this(member, path, Runnable::run);
+  EntityChange(MetadataCache metadataCache, ZkStores zkStores, String path) {
+    this(metadataCache, zkStores, path, Runnable::run);
   }
 
   /**
@@ -56,8 +58,9 @@ final class EntityChange {
    *
    * @param executor computes the change
    */
-  EntityChange(ClusterMember member, String path, Executor executor) {
-    this.member = member;
+  EntityChange(MetadataCache metadataCache, ZkStores zkStores, String path, Executor executor) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.path = path;
     this.executor = executor;
   }
@@ -67,7 +70,7 @@ final class EntityChange {
    * next request sees it.
    */
   void apply(Change change, boolean validateOnly, Consumer<AdminError> done) {
-    member
+    zkStores
         .entityAdmin()
         .read(
             path,
@@ -93,7 +96,7 @@ final class EntityChange {
       done.accept(DONE);
       return;
     }
-    member
+    zkStores
         .entityAdmin()
         .replace(
             path,
@@ -102,7 +105,7 @@ final class EntityChange {
             () -> apply(change, validateOnly, done),
             error -> {
               if (error == ErrorCode.NONE) {
-                member.await(
+                metadataCache.await(
                     now -> shows(shown(now), stored.settings(), after),
                     VISIBLE_WITHIN_MS,
                     now -> done.accept(DONE),

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ExpireDelegationToken;
 import io.castellan.server.kafka.Answer;
@@ -17,21 +16,6 @@ public final class ExpireDelegationTokenHandler
 
   public ExpireDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.EXPIRE_DELEGATION_TOKEN;
-  }
-
-  @Override
-  public Class<ExpireDelegationToken.Request> requestType() {
-    return ExpireDelegationToken.Request.class;
-  }
-
-  @Override
-  public Class<ExpireDelegationToken.Response> responseType() {
-    return ExpireDelegationToken.Response.class;
   }
 
   @Override

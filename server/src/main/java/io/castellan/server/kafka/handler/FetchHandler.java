@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.config.FetchLimits;
@@ -85,21 +84,6 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
     this.limits = limits;
     this.traffic = traffic;
     this.throttle = throttle;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.FETCH;
-  }
-
-  @Override
-  public Class<Fetch.Request> requestType() {
-    return Fetch.Request.class;
-  }
-
-  @Override
-  public Class<Fetch.Response> responseType() {
-    return Fetch.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.FindCoordinator.Response.Coordinator;
@@ -50,21 +49,6 @@ public final class FindCoordinatorHandler
   public FindCoordinatorHandler(Supplier<ClusterImage> image, AutoCreation autoCreation) {
     this.image = image;
     this.autoCreation = autoCreation;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.FIND_COORDINATOR;
-  }
-
-  @Override
-  public Class<FindCoordinator.Request> requestType() {
-    return FindCoordinator.Request.class;
-  }
-
-  @Override
-  public Class<FindCoordinator.Response> responseType() {
-    return FindCoordinator.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
@@ -29,21 +28,6 @@ public final class GetTelemetrySubscriptionsHandler
 
   public GetTelemetrySubscriptionsHandler(Telemetry telemetry) {
     this.telemetry = telemetry;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.GET_TELEMETRY_SUBSCRIPTIONS;
-  }
-
-  @Override
-  public Class<GetTelemetrySubscriptions.Request> requestType() {
-    return GetTelemetrySubscriptions.Request.class;
-  }
-
-  @Override
-  public Class<GetTelemetrySubscriptions.Response> responseType() {
-    return GetTelemetrySubscriptions.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Heartbeat;
 import io.castellan.server.kafka.Answer;
@@ -19,21 +18,6 @@ public final class HeartbeatHandler implements Handler<Heartbeat.Request, Heartb
 
   public HeartbeatHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.HEARTBEAT;
-  }
-
-  @Override
-  public Class<Heartbeat.Request> requestType() {
-    return Heartbeat.Request.class;
-  }
-
-  @Override
-  public Class<Heartbeat.Response> responseType() {
-    return Heartbeat.Response.class;
   }
 
   @Override

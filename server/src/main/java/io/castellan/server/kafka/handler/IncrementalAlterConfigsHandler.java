@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Response.AlterConfigsResourceResponse;
@@ -13,7 +12,8 @@ import io.castellan.server.kafka.acl.Operation;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.admin.TopicSettings;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,24 +39,9 @@ public final class IncrementalAlterConfigsHandler
    * @param trial validates listener changes
    */
   public IncrementalAlterConfigsHandler(
-      ClusterMember member, BrokerConfig config, ListenerTrial trial) {
-    this.alteration = new ConfigAlteration(member, config, trial);
-    this.brokerId = member::brokerId;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.INCREMENTAL_ALTER_CONFIGS;
-  }
-
-  @Override
-  public Class<IncrementalAlterConfigs.Request> requestType() {
-    return IncrementalAlterConfigs.Request.class;
-  }
-
-  @Override
-  public Class<IncrementalAlterConfigs.Response> responseType() {
-    return IncrementalAlterConfigs.Response.class;
+      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, ListenerTrial trial) {
+    this.alteration = new ConfigAlteration(metadataCache, zkStores, config, trial);
+    this.brokerId = metadataCache::brokerId;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.record.RecordBatch;
@@ -45,21 +44,6 @@ public final class InitProducerIdHandler
     this.ids = ids;
     this.epochs = new EpochRequests(ids, transactions);
     this.maxTimeoutMs = maxTimeoutMs;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.INIT_PRODUCER_ID;
-  }
-
-  @Override
-  public Class<InitProducerId.Request> requestType() {
-    return InitProducerId.Request.class;
-  }
-
-  @Override
-  public Class<InitProducerId.Response> responseType() {
-    return InitProducerId.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.server.kafka.Answer;
@@ -33,21 +32,6 @@ public final class InitializeShareGroupStateHandler
 
   public InitializeShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.INITIALIZE_SHARE_GROUP_STATE;
-  }
-
-  @Override
-  public Class<InitializeShareGroupState.Request> requestType() {
-    return InitializeShareGroupState.Request.class;
-  }
-
-  @Override
-  public Class<InitializeShareGroupState.Response> responseType() {
-    return InitializeShareGroupState.Response.class;
   }
 
   @Override

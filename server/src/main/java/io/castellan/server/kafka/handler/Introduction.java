@@ -3,7 +3,8 @@ package io.castellan.server.kafka.handler;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.PartitionImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,7 +23,8 @@ final class Introduction {
    */
   private static final int LIMIT_MS = 5000;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final PartitionTable partitions;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private volatile boolean hasNews;
@@ -32,8 +34,9 @@ final class Introduction {
    *
    * @param partitions the partitions that this broker currently hosts
    */
-  Introduction(ClusterMember member, PartitionTable partitions) {
-    this.member = member;
+  Introduction(MetadataCache metadataCache, ZkStores zkStores, PartitionTable partitions) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.partitions = partitions;
   }
 
@@ -45,7 +48,7 @@ final class Introduction {
   void onNews() {
     if (!hasNews) {
       hasNews = true;
-      member.await(shown -> done.isDone(), LIMIT_MS, shown -> {}, () -> done.complete(null));
+      metadataCache.await(shown -> done.isDone(), LIMIT_MS, shown -> {}, () -> done.complete(null));
     }
     look();
   }
@@ -59,10 +62,10 @@ final class Introduction {
     if (done.isDone() || !hasNews) {
       return;
     }
-    ClusterImage image = member.image();
+    ClusterImage image = metadataCache.image();
     if (image.topics().isEmpty()) {
       var unused =
-          member
+          zkStores
               .topicAdmin()
               .hasTopics()
               .thenAccept(
@@ -83,7 +86,7 @@ final class Introduction {
   }
 
   private boolean servesAllOf(ClusterImage image) {
-    int self = member.brokerId();
+    int self = metadataCache.brokerId();
     for (TopicImage topic : image.topics().values()) {
       for (PartitionImage partition : topic.partitions()) {
         if (partition.leaderEpoch() >= 0

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.server.kafka.Answer;
@@ -41,21 +40,6 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
 
   public JoinGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.JOIN_GROUP;
-  }
-
-  @Override
-  public Class<JoinGroup.Request> requestType() {
-    return JoinGroup.Request.class;
-  }
-
-  @Override
-  public Class<JoinGroup.Response> responseType() {
-    return JoinGroup.Response.class;
   }
 
   @Override

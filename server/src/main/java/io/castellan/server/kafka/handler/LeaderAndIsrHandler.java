@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.LeaderAndIsr;
@@ -49,21 +48,6 @@ public final class LeaderAndIsrHandler
 
   public LeaderAndIsrHandler(ControllerOrders orders) {
     this.orders = orders;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LEADER_AND_ISR;
-  }
-
-  @Override
-  public Class<LeaderAndIsr.Request> requestType() {
-    return LeaderAndIsr.Request.class;
-  }
-
-  @Override
-  public Class<LeaderAndIsr.Response> responseType() {
-    return LeaderAndIsr.Response.class;
   }
 
   @Override

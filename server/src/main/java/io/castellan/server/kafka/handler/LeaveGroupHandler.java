@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.LeaveGroup;
 import io.castellan.server.kafka.Answer;
@@ -25,21 +24,6 @@ public final class LeaveGroupHandler implements Handler<LeaveGroup.Request, Leav
 
   public LeaveGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LEAVE_GROUP;
-  }
-
-  @Override
-  public Class<LeaveGroup.Request> requestType() {
-    return LeaveGroup.Request.class;
-  }
-
-  @Override
-  public Class<LeaveGroup.Response> responseType() {
-    return LeaveGroup.Response.class;
   }
 
   @Override

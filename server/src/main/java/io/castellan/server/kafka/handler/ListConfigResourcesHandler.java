@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListConfigResources.Response.ConfigResource;
@@ -35,21 +34,6 @@ public final class ListConfigResourcesHandler
 
   public ListConfigResourcesHandler(Supplier<ClusterImage> image) {
     this.image = image;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LIST_CONFIG_RESOURCES;
-  }
-
-  @Override
-  public Class<ListConfigResources.Request> requestType() {
-    return ListConfigResources.Request.class;
-  }
-
-  @Override
-  public Class<ListConfigResources.Response> responseType() {
-    return ListConfigResources.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.Handler;
@@ -25,21 +24,6 @@ public final class ListGroupsHandler implements Handler<ListGroups.Request, List
 
   public ListGroupsHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LIST_GROUPS;
-  }
-
-  @Override
-  public Class<ListGroups.Request> requestType() {
-    return ListGroups.Request.class;
-  }
-
-  @Override
-  public Class<ListGroups.Response> responseType() {
-    return ListGroups.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.kafka.Answer;
@@ -65,21 +64,6 @@ public final class ListOffsetsHandler
     this.partitions = new PartitionLookup(table, cluster);
     this.reads = new DiskReads(reads);
     this.clock = clock;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LIST_OFFSETS;
-  }
-
-  @Override
-  public Class<ListOffsets.Request> requestType() {
-    return ListOffsets.Request.class;
-  }
-
-  @Override
-  public Class<ListOffsets.Response> responseType() {
-    return ListOffsets.Response.class;
   }
 
   @Override

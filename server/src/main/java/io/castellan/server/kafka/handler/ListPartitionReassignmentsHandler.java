@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingPartitionReassignment;
@@ -10,7 +9,7 @@ import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.znodes.TopicZnode;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,25 +22,10 @@ import org.jspecify.annotations.Nullable;
 /** Handles ListPartitionReassignments: lists the reassignments in progress (KIP-455). Version 0. */
 public final class ListPartitionReassignmentsHandler
     implements Handler<ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
-  private final ClusterMember member;
+  private final ControllerClient controllerClient;
 
-  public ListPartitionReassignmentsHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LIST_PARTITION_REASSIGNMENTS;
-  }
-
-  @Override
-  public Class<ListPartitionReassignments.Request> requestType() {
-    return ListPartitionReassignments.Request.class;
-  }
-
-  @Override
-  public Class<ListPartitionReassignments.Response> responseType() {
-    return ListPartitionReassignments.Response.class;
+  public ListPartitionReassignmentsHandler(ControllerClient controllerClient) {
+    this.controllerClient = controllerClient;
   }
 
   @Override
@@ -53,7 +37,7 @@ public final class ListPartitionReassignmentsHandler
       answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
-    member.askController(
+    controllerClient.askController(
         desk ->
             answer.send(
                 desk == null

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions.Response.TransactionState;
@@ -34,21 +33,6 @@ public final class ListTransactionsHandler
 
   public ListTransactionsHandler(KeyedShards<TxnShard> transactions) {
     this.transactions = transactions;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.LIST_TRANSACTIONS;
-  }
-
-  @Override
-  public Class<ListTransactions.Request> requestType() {
-    return ListTransactions.Request.class;
-  }
-
-  @Override
-  public Class<ListTransactions.Response> responseType() {
-    return ListTransactions.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -53,21 +52,6 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
     this.image = image;
     this.autoCreation = autoCreation;
     this.autoCreate = autoCreate;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.METADATA;
-  }
-
-  @Override
-  public Class<Metadata.Request> requestType() {
-    return Metadata.Request.class;
-  }
-
-  @Override
-  public Class<Metadata.Response> responseType() {
-    return Metadata.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.server.kafka.Answer;
@@ -56,21 +55,6 @@ public final class OffsetCommitHandler
     this.cluster = cluster;
     this.clock = clock;
     this.oldOffsets = new OldOffsets(zooKeeper, cluster, maxMetadataBytes);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.OFFSET_COMMIT;
-  }
-
-  @Override
-  public Class<OffsetCommit.Request> requestType() {
-    return OffsetCommit.Request.class;
-  }
-
-  @Override
-  public Class<OffsetCommit.Response> responseType() {
-    return OffsetCommit.Response.class;
   }
 
   @Override

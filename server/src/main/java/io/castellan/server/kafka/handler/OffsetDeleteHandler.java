@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetDelete;
 import io.castellan.server.kafka.Answer;
@@ -33,21 +32,6 @@ public final class OffsetDeleteHandler
   public OffsetDeleteHandler(KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
     this.cluster = cluster;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.OFFSET_DELETE;
-  }
-
-  @Override
-  public Class<OffsetDelete.Request> requestType() {
-    return OffsetDelete.Request.class;
-  }
-
-  @Override
-  public Class<OffsetDelete.Response> responseType() {
-    return OffsetDelete.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafka.Answer;
@@ -51,21 +50,6 @@ public final class OffsetFetchHandler
     this.groups = groups;
     this.cluster = cluster;
     this.oldOffsets = new OldOffsets(zooKeeper, cluster, 0);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.OFFSET_FETCH;
-  }
-
-  @Override
-  public Class<OffsetFetch.Request> requestType() {
-    return OffsetFetch.Request.class;
-  }
-
-  @Override
-  public Class<OffsetFetch.Response> responseType() {
-    return OffsetFetch.Response.class;
   }
 
   @Override

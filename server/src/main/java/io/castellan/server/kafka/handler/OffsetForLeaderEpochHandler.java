@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.server.kafka.Answer;
@@ -25,21 +24,6 @@ public final class OffsetForLeaderEpochHandler
 
   public OffsetForLeaderEpochHandler(PartitionTable table, ClusterLookup cluster) {
     this.partitions = new PartitionLookup(table, cluster);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.OFFSET_FOR_LEADER_EPOCH;
-  }
-
-  @Override
-  public Class<OffsetForLeaderEpoch.Request> requestType() {
-    return OffsetForLeaderEpoch.Request.class;
-  }
-
-  @Override
-  public Class<OffsetForLeaderEpoch.Response> responseType() {
-    return OffsetForLeaderEpoch.Response.class;
   }
 
   @Override

@@ -6,7 +6,8 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.GroupConfig;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.telemetry.Subscription;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -16,11 +17,13 @@ import java.util.function.Consumer;
  * group can be configured before its first member joins.
  */
 final class OwnConfigAlteration {
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
   private final BrokerConfig config;
 
-  OwnConfigAlteration(ClusterMember member, BrokerConfig config) {
-    this.member = member;
+  OwnConfigAlteration(MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
     this.config = config;
   }
 
@@ -43,7 +46,7 @@ final class OwnConfigAlteration {
               ? "Default group resources are not allowed."
               : "Subscription name can't be empty");
     }
-    new EntityChange(member, ConfigResources.path(type, name))
+    new EntityChange(metadataCache, zkStores, ConfigResources.path(type, name))
         .apply(
             before -> {
               Map<String, String> after = change.apply(before);
@@ -60,7 +63,7 @@ final class OwnConfigAlteration {
 
   private void checkGroup(Map<String, String> after) throws RefusedException {
     try {
-      GroupConfig.check(after, ConfigResources.layers(member, config).effective());
+      GroupConfig.check(after, ConfigResources.layers(metadataCache, config).effective());
     } catch (ConfigException e) {
       throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }

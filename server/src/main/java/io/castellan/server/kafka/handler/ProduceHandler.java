@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.server.kafka.Answer;
@@ -50,21 +49,6 @@ public final class ProduceHandler implements Handler<Produce.Request, Produce.Re
     this.appends = appends;
     this.traffic = traffic;
     this.partitions = new PartitionLookup(table, cluster);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.PRODUCE;
-  }
-
-  @Override
-  public Class<Produce.Request> requestType() {
-    return Produce.Request.class;
-  }
-
-  @Override
-  public Class<Produce.Response> responseType() {
-    return Produce.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.PushTelemetry;
 import io.castellan.server.kafka.Answer;
@@ -25,21 +24,6 @@ public final class PushTelemetryHandler
   public PushTelemetryHandler(Telemetry telemetry, Executor readers) {
     this.telemetry = telemetry;
     this.readers = readers;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.PUSH_TELEMETRY;
-  }
-
-  @Override
-  public Class<PushTelemetry.Request> requestType() {
-    return PushTelemetry.Request.class;
-  }
-
-  @Override
-  public Class<PushTelemetry.Response> responseType() {
-    return PushTelemetry.Response.class;
   }
 
   @Override

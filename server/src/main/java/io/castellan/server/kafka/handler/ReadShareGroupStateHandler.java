@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
 import io.castellan.server.kafka.Answer;
@@ -35,21 +34,6 @@ public final class ReadShareGroupStateHandler
 
   public ReadShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.READ_SHARE_GROUP_STATE;
-  }
-
-  @Override
-  public Class<ReadShareGroupState.Request> requestType() {
-    return ReadShareGroupState.Request.class;
-  }
-
-  @Override
-  public Class<ReadShareGroupState.Response> responseType() {
-    return ReadShareGroupState.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
 import io.castellan.server.kafka.Answer;
@@ -35,21 +34,6 @@ public final class ReadShareGroupStateSummaryHandler
 
   public ReadShareGroupStateSummaryHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.READ_SHARE_GROUP_STATE_SUMMARY;
-  }
-
-  @Override
-  public Class<ReadShareGroupStateSummary.Request> requestType() {
-    return ReadShareGroupStateSummary.Request.class;
-  }
-
-  @Override
-  public Class<ReadShareGroupStateSummary.Response> responseType() {
-    return ReadShareGroupStateSummary.Response.class;
   }
 
   @Override

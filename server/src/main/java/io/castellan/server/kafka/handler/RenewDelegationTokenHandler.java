@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.RenewDelegationToken;
 import io.castellan.server.kafka.Answer;
@@ -14,21 +13,6 @@ public final class RenewDelegationTokenHandler
 
   public RenewDelegationTokenHandler(TokenDesk desk) {
     this.desk = desk;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.RENEW_DELEGATION_TOKEN;
-  }
-
-  @Override
-  public Class<RenewDelegationToken.Request> requestType() {
-    return RenewDelegationToken.Request.class;
-  }
-
-  @Override
-  public Class<RenewDelegationToken.Response> responseType() {
-    return RenewDelegationToken.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
@@ -24,21 +23,6 @@ import org.slf4j.LoggerFactory;
 public final class SaslAuthenticateHandler
     implements Handler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
   private static final Logger log = LoggerFactory.getLogger(SaslAuthenticateHandler.class);
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SASL_AUTHENTICATE;
-  }
-
-  @Override
-  public Class<SaslAuthenticate.Request> requestType() {
-    return SaslAuthenticate.Request.class;
-  }
-
-  @Override
-  public Class<SaslAuthenticate.Response> responseType() {
-    return SaslAuthenticate.Response.class;
-  }
 
   @Override
   public void handle(

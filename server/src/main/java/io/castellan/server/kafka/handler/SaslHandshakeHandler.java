@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.server.kafka.Answer;
@@ -21,21 +20,6 @@ public final class SaslHandshakeHandler
     implements Handler<SaslHandshake.Request, SaslHandshake.Response> {
 
   private static final Logger log = LoggerFactory.getLogger(SaslHandshakeHandler.class);
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SASL_HANDSHAKE;
-  }
-
-  @Override
-  public Class<SaslHandshake.Request> requestType() {
-    return SaslHandshake.Request.class;
-  }
-
-  @Override
-  public Class<SaslHandshake.Response> responseType() {
-    return SaslHandshake.Response.class;
-  }
 
   @Override
   public void handle(

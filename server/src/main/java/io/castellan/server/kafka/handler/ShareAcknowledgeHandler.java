@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
@@ -44,21 +43,6 @@ public final class ShareAcknowledgeHandler
     this.partitions = new PartitionLookup(table, cluster);
     this.leaders = leaders;
     this.sessions = sessions;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SHARE_ACKNOWLEDGE;
-  }
-
-  @Override
-  public Class<ShareAcknowledge.Request> requestType() {
-    return ShareAcknowledge.Request.class;
-  }
-
-  @Override
-  public Class<ShareAcknowledge.Response> responseType() {
-    return ShareAcknowledge.Response.class;
   }
 
   @Override

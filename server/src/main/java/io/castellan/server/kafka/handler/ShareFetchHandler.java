@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.kafka.Answer;
@@ -57,21 +56,6 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
     this.sessions = sessions;
     this.maxBytes = maxBytes;
     this.traffic = traffic;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SHARE_FETCH;
-  }
-
-  @Override
-  public Class<ShareFetch.Request> requestType() {
-    return ShareFetch.Request.class;
-  }
-
-  @Override
-  public Class<ShareFetch.Response> responseType() {
-    return ShareFetch.Response.class;
   }
 
   @Override

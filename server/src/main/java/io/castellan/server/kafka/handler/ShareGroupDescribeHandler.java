@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.server.kafka.Answer;
@@ -31,21 +30,6 @@ public final class ShareGroupDescribeHandler
   public ShareGroupDescribeHandler(KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster) {
     this.groups = new ShareGroups(shards);
     this.cluster = cluster;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SHARE_GROUP_DESCRIBE;
-  }
-
-  @Override
-  public Class<ShareGroupDescribe.Request> requestType() {
-    return ShareGroupDescribe.Request.class;
-  }
-
-  @Override
-  public Class<ShareGroupDescribe.Response> responseType() {
-    return ShareGroupDescribe.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
@@ -33,21 +32,6 @@ public final class ShareGroupHeartbeatHandler
 
   public ShareGroupHeartbeatHandler(KeyedShards<GroupShard> shards) {
     this.groups = new ShareGroups(shards);
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SHARE_GROUP_HEARTBEAT;
-  }
-
-  @Override
-  public Class<ShareGroupHeartbeat.Request> requestType() {
-    return ShareGroupHeartbeat.Request.class;
-  }
-
-  @Override
-  public Class<ShareGroupHeartbeat.Response> responseType() {
-    return ShareGroupHeartbeat.Response.class;
   }
 
   @Override

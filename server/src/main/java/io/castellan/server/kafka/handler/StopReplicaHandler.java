@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.server.kafka.Answer;
@@ -37,21 +36,6 @@ public final class StopReplicaHandler
 
   public StopReplicaHandler(ControllerOrders orders) {
     this.orders = orders;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.STOP_REPLICA;
-  }
-
-  @Override
-  public Class<StopReplica.Request> requestType() {
-    return StopReplica.Request.class;
-  }
-
-  @Override
-  public Class<StopReplica.Response> responseType() {
-    return StopReplica.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response.DescribedGroup;
@@ -29,21 +28,6 @@ public final class StreamsGroupDescribeHandler
 
   public StreamsGroupDescribeHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.STREAMS_GROUP_DESCRIBE;
-  }
-
-  @Override
-  public Class<StreamsGroupDescribe.Request> requestType() {
-    return StreamsGroupDescribe.Request.class;
-  }
-
-  @Override
-  public Class<StreamsGroupDescribe.Response> responseType() {
-    return StreamsGroupDescribe.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response.Status;
@@ -39,21 +38,6 @@ public final class StreamsGroupHeartbeatHandler
       KeyedShards<GroupShard> groups, InternalTopics internalTopics) {
     this.groups = groups;
     this.internalTopics = internalTopics;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.STREAMS_GROUP_HEARTBEAT;
-  }
-
-  @Override
-  public Class<StreamsGroupHeartbeat.Request> requestType() {
-    return StreamsGroupHeartbeat.Request.class;
-  }
-
-  @Override
-  public Class<StreamsGroupHeartbeat.Response> responseType() {
-    return StreamsGroupHeartbeat.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
 import io.castellan.server.kafka.Answer;
@@ -19,21 +18,6 @@ public final class StreamsGroupTopologyDescriptionUpdateHandler
     implements Handler<
         StreamsGroupTopologyDescriptionUpdate.Request,
         StreamsGroupTopologyDescriptionUpdate.Response> {
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE;
-  }
-
-  @Override
-  public Class<StreamsGroupTopologyDescriptionUpdate.Request> requestType() {
-    return StreamsGroupTopologyDescriptionUpdate.Request.class;
-  }
-
-  @Override
-  public Class<StreamsGroupTopologyDescriptionUpdate.Response> responseType() {
-    return StreamsGroupTopologyDescriptionUpdate.Response.class;
-  }
 
   @Override
   public void handle(

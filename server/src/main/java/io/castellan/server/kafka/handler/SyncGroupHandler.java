@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SyncGroup;
@@ -28,21 +27,6 @@ public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGr
 
   public SyncGroupHandler(KeyedShards<GroupShard> groups) {
     this.groups = groups;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.SYNC_GROUP;
-  }
-
-  @Override
-  public Class<SyncGroup.Request> requestType() {
-    return SyncGroup.Request.class;
-  }
-
-  @Override
-  public Class<SyncGroup.Response> responseType() {
-    return SyncGroup.Response.class;
   }
 
   @Override

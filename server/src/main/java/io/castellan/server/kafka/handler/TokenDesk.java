@@ -4,8 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.TokenSettings;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.TokenStore;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.delegation.DelegationToken;
 import io.castellan.server.kafka.delegation.TokenSecrets;
 import io.castellan.server.lane.Clock;
@@ -25,7 +26,7 @@ public final class TokenDesk {
   private final TokenSettings settings;
   private final @Nullable TokenSecrets secrets;
   private final TokenStore store;
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
   private final Clock clock;
 
   /**
@@ -34,11 +35,15 @@ public final class TokenDesk {
    * @param secrets null if delegation tokens are disabled
    */
   public TokenDesk(
-      TokenSettings settings, @Nullable TokenSecrets secrets, ClusterMember member, Clock clock) {
+      TokenSettings settings,
+      @Nullable TokenSecrets secrets,
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      Clock clock) {
     this.settings = settings;
     this.secrets = secrets;
-    this.store = member.tokens();
-    this.member = member;
+    this.store = zkStores.tokens();
+    this.metadataCache = metadataCache;
     this.clock = clock;
   }
 
@@ -55,7 +60,7 @@ public final class TokenDesk {
     if (secrets == null) {
       return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
     }
-    return changes && !member.isController() ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
+    return changes && !metadataCache.isController() ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
   }
 
   /**

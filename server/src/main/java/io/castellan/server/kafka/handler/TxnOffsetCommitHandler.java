@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.server.kafka.Answer;
@@ -70,21 +69,6 @@ public final class TxnOffsetCommitHandler
     this.groups = groups;
     this.cluster = cluster;
     this.clock = clock;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.TXN_OFFSET_COMMIT;
-  }
-
-  @Override
-  public Class<TxnOffsetCommit.Request> requestType() {
-    return TxnOffsetCommit.Request.class;
-  }
-
-  @Override
-  public Class<TxnOffsetCommit.Response> responseType() {
-    return TxnOffsetCommit.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateFeatures;
 import io.castellan.kafka.protocol.message.UpdateFeatures.Request.FeatureUpdateKey;
@@ -14,7 +13,8 @@ import io.castellan.server.kafka.admin.FeatureChange;
 import io.castellan.server.kafka.admin.RefusedException;
 import io.castellan.server.kafka.cluster.ClusterFeatures;
 import io.castellan.server.kafka.cluster.FinalizedFeatures;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.kafka.znodes.BrokerZnode;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,25 +35,12 @@ public final class UpdateFeaturesHandler
   private static final int UP = 1;
   private static final int DOWN = 2;
 
-  private final ClusterMember member;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
 
-  public UpdateFeaturesHandler(ClusterMember member) {
-    this.member = member;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.UPDATE_FEATURES;
-  }
-
-  @Override
-  public Class<UpdateFeatures.Request> requestType() {
-    return UpdateFeatures.Request.class;
-  }
-
-  @Override
-  public Class<UpdateFeatures.Response> responseType() {
-    return UpdateFeatures.Response.class;
+  public UpdateFeaturesHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
   }
 
   @Override
@@ -61,16 +48,16 @@ public final class UpdateFeaturesHandler
       RequestContext context,
       UpdateFeatures.Request request,
       Answer<UpdateFeatures.Response> answer) {
-    if (!member.isController()) {
+    if (!metadataCache.isController()) {
       answer.send(failed(new AdminError(ErrorCode.NOT_CONTROLLER, null)));
     } else if (!context.mayInCluster(Operation.ALTER)) {
       answer.send(failed(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
-    } else if (member.image().features().epoch() < 0) {
+    } else if (metadataCache.image().features().epoch() < 0) {
       answer.send(
           failed(
               new AdminError(ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
     } else {
-      member
+      zkStores
           .featureAdmin()
           .survey(
               brokers -> {
@@ -88,7 +75,7 @@ public final class UpdateFeaturesHandler
       int version,
       List<Map<String, BrokerZnode.Levels>> brokers,
       Answer<UpdateFeatures.Response> answer) {
-    FinalizedFeatures before = member.image().features();
+    FinalizedFeatures before = metadataCache.image().features();
     Map<String, Integer> after = new TreeMap<>(before.levels());
     List<UpdatableFeatureResult> results = new ArrayList<>();
     AdminError first = null;
@@ -105,7 +92,7 @@ public final class UpdateFeaturesHandler
     } else if (request.validateOnly() || after.equals(before.levels())) {
       answer.send(new UpdateFeatures.Response(0, ErrorCode.NONE.code(), null, results));
     } else {
-      member
+      zkStores
           .featureAdmin()
           .set(
               before,
@@ -118,7 +105,7 @@ public final class UpdateFeaturesHandler
                           error == ErrorCode.NONE
                               ? null
                               : "Failed to write the finalized features to ZooKeeper. Retry the"
-                                    + " request.",
+                                  + " request.",
                           error == ErrorCode.NONE ? results : List.of())));
     }
   }

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.Answer;
@@ -21,21 +20,6 @@ public final class UpdateMetadataHandler
 
   public UpdateMetadataHandler(ControllerOrders orders) {
     this.orders = orders;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.UPDATE_METADATA;
-  }
-
-  @Override
-  public Class<UpdateMetadata.Request> requestType() {
-    return UpdateMetadata.Request.class;
-  }
-
-  @Override
-  public Class<UpdateMetadata.Response> responseType() {
-    return UpdateMetadata.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import io.castellan.server.kafka.Answer;
@@ -39,21 +38,6 @@ public final class WriteShareGroupStateHandler
 
   public WriteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
     this.shards = shards;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.WRITE_SHARE_GROUP_STATE;
-  }
-
-  @Override
-  public Class<WriteShareGroupState.Request> requestType() {
-    return WriteShareGroupState.Request.class;
-  }
-
-  @Override
-  public Class<WriteShareGroupState.Response> responseType() {
-    return WriteShareGroupState.Response.class;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Request.WritableTxnMarker;
@@ -37,21 +36,6 @@ public final class WriteTxnMarkersHandler
       PartitionTable table, ClusterLookup cluster, MarkerAppender appender) {
     this.partitions = new PartitionLookup(table, cluster);
     this.appender = appender;
-  }
-
-  @Override
-  public ApiKey api() {
-    return ApiKey.WRITE_TXN_MARKERS;
-  }
-
-  @Override
-  public Class<WriteTxnMarkers.Request> requestType() {
-    return WriteTxnMarkers.Request.class;
-  }
-
-  @Override
-  public Class<WriteTxnMarkers.Response> responseType() {
-    return WriteTxnMarkers.Response.class;
   }
 
   @Override

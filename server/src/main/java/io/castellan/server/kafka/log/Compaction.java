@@ -25,31 +25,6 @@ import java.util.Map;
  * compaction.
  */
 public final class Compaction implements AutoCloseable {
-  /**
-   * A group of source segments and the compacted segment that replaces them.
-   *
-   * @param segment the compacted segment; its files are fsynced and still have the {@code .cleaned}
-   *     suffix
-   * @param sources adjacent segments in offset order
-   * @param truncationCount the log's truncation count when the sources were read
-   */
-  public record Cleaned(Segment segment, List<Segment> sources, int truncations) {
-    /** Returns the size before compaction. */
-    public long sourceBytes() {
-      return sources.stream().mapToLong(Segment::sizeInBytes).sum();
-    }
-
-    /** Returns the size after compaction. */
-    public long bytes() {
-      return segment.sizeInBytes();
-    }
-
-    /** Deletes a compacted segment that was not swapped in. */
-    public void discard() {
-      segment.deleteFiles();
-      segment.release();
-    }
-  }
 
   private final PartitionLog log;
   private final TopicPartition topicPartition;
@@ -205,7 +180,7 @@ public final class Compaction implements AutoCloseable {
    * @throws CompactionStoppedException if the cleaner is stopping or a source segment was deleted
    * @throws StorageException if a segment is corrupt or cannot be read or written
    */
-  public Cleaned cleanNext(Map<Long, LastRecord> producers) {
+  public CleanedSegment cleanNext(Map<Long, LastRecord> producers) {
     List<Segment> sources = groups.get(nextGroup++);
     Segment cleaned =
         Segment.create(directory, sources.get(0).baseOffset(), SegmentFiles.CLEANED, nowMs);
@@ -232,10 +207,10 @@ public final class Compaction implements AutoCloseable {
       // Retention uses the modification time if the records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
-      return new Cleaned(cleaned, sources, truncations());
+      return new CleanedSegment(cleaned, sources, truncations());
     } finally {
       if (!done) {
-        new Cleaned(cleaned, sources, truncations()).discard();
+        new CleanedSegment(cleaned, sources, truncations()).discard();
       }
     }
   }

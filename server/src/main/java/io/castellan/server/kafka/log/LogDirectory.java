@@ -46,19 +46,6 @@ public final class LogDirectory implements AutoCloseable {
   private static final String CLEANED = "cleaner-offset-checkpoint";
   private static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
 
-  /**
-   * The offsets of one log to checkpoint, captured on its lane.
-   *
-   * @param logStartOffset the log start offset, or -1 if it equals the first segment's base offset
-   * @param cleanerOffset the first dirty offset, or -1 if the log was never compacted
-   */
-  public record Positions(
-      TopicPartition topicPartition,
-      long recoveryPoint,
-      long logStartOffset,
-      long highWatermark,
-      long cleanedUntil) {}
-
   private final Path path;
   private final DirectoryLock lock;
   private final boolean clean;
@@ -722,10 +709,10 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Durably replaces the recovery point and log start offset checkpoints. */
-  public void writeCheckpoints(Collection<Positions> logs) {
+  public void writeCheckpoints(Collection<LogPositions> logs) {
     Map<TopicPartition, Long> points = new HashMap<>();
     Map<TopicPartition, Long> starts = new HashMap<>();
-    for (Positions log : logs) {
+    for (LogPositions log : logs) {
       points.put(log.topicPartition(), log.recoveryPoint());
       if (log.logStartOffset() >= 0) {
         starts.put(log.topicPartition(), log.logStartOffset());
@@ -738,9 +725,9 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Durably replaces the cleaner offset checkpoint if it has changed. */
-  public void writeCleaned(Collection<Positions> logs) {
+  public void writeCleaned(Collection<LogPositions> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (Positions log : logs) {
+    for (LogPositions log : logs) {
       if (log.cleanedUntil() >= 0) {
         offsets.put(log.topicPartition(), log.cleanedUntil());
       }
@@ -755,9 +742,9 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Durably replaces the high watermark checkpoint. */
-  public void writeHighWatermarks(Collection<Positions> logs) {
+  public void writeHighWatermarks(Collection<LogPositions> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (Positions log : logs) {
+    for (LogPositions log : logs) {
       offsets.put(log.topicPartition(), log.highWatermark());
     }
     keepUnopened(highWatermarks, offsets);

@@ -203,10 +203,10 @@ public final class PartitionLog {
   }
 
   /** Returns the offsets to write to the log directory's checkpoints. */
-  public LogDirectory.Positions positions() {
+  public LogPositions positions() {
     ownerCheck.run(); // no commit is needed: these offsets do not depend on staged appends
     boolean named = offsets.start <= segments.first().baseOffset();
-    return new LogDirectory.Positions(
+    return new LogPositions(
         topicPartition,
         recoveryPoint(),
         named ? -1 : offsets.start,
@@ -642,7 +642,7 @@ public final class PartitionLog {
    *
    * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
-  public boolean replace(Compaction.Cleaned cleaned, long nowMs) {
+  public boolean replace(CleanedSegment cleaned, long nowMs) {
     own();
     if (closed
         || cleaned.truncations() != offsets.truncations

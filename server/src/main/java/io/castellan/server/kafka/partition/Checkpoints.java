@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.LogDirectory.Positions;
+import io.castellan.server.kafka.log.LogPositions;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
@@ -24,45 +24,52 @@ import org.slf4j.LoggerFactory;
  * removed from the files before its topic can be recreated. Otherwise, after a crash, the new log
  * would inherit the old log start offset and lose its first records.
  */
-final class Checkpoints implements CheckpointRenewal {
+final class Checkpoints {
   private static final Logger log = LoggerFactory.getLogger(Checkpoints.class);
   private static final int RETRY_MS = 1000;
 
-  private final Partitions partitions;
+  private final LogManager logManager;
   private final Lane lane;
-  private final Map<LogDirectory, Set<Positions>> highWatermarks = new HashMap<>();
-  private final Map<LogDirectory, Set<Positions>> offsets = new HashMap<>();
+  private final Map<LogDirectory, Set<LogPositions>> highWatermarks = new HashMap<>();
+  private final Map<LogDirectory, Set<LogPositions>> offsets = new HashMap<>();
 
   /** The callers waiting for the next write of each directory's checkpoints. */
   private final Map<LogDirectory, List<Waiting>> waiting = new HashMap<>();
 
   private final Set<LogDirectory> renewing = new HashSet<>();
 
-  /** The callbacks of one {@link CheckpointRenewal#renew} call. */
+  /** See {@link Checkpoints#renew}. */
   private record Waiting(Runnable done, @Nullable Runnable noRoom) {}
 
-  Checkpoints(Partitions partitions, Lane lane) {
-    this.partitions = partitions;
+  Checkpoints(LogManager logManager, Lane lane) {
+    this.logManager = logManager;
     this.lane = lane;
   }
 
   /**
-   * Coalesces all requests that arrive during a write into one more write, so that deleting a topic
-   * with many partitions takes only one or two.
+   * Rewrites the directory's checkpoint files that have changed. Thread-safe.
+   *
+   * @param onWritten run, on any thread, once the files have the current offsets of every log and
+   *     no deleted logs
+   * @param onDiskFull run instead if the disk is full; null to keep retrying, which may take hours
    */
-  @Override
-  public void renew(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
+  void renew(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
     lane.execute(
         () -> {
           waitFor(directory).add(new Waiting(done, noRoom));
+          // All requests that arrive during a write share the next one, so deleting a topic
+          // with a thousand partitions takes one or two writes.
           if (renewing.add(directory)) {
             renewNow(directory);
           }
         });
   }
 
-  @Override
-  public void test(LogDirectory directory) {
+  /**
+   * Schedules a checkpoint write even if nothing has changed, to find out after a read error
+   * whether the whole disk has failed. Thread-safe.
+   */
+  void test(LogDirectory directory) {
     lane.execute(() -> highWatermarks.remove(directory)); // forces the next periodic write
   }
 
@@ -105,7 +112,7 @@ final class Checkpoints implements CheckpointRenewal {
    * file that was deleted externally.
    */
   void writeHighWatermarks() {
-    for (LogDirectory directory : partitions.directories().online()) {
+    for (LogDirectory directory : logManager.directories().online()) {
       write(directory, () -> directory.restoreMeta(lane.clock().wallClockMs()));
       if (directory.isCheckpointMissing()) {
         log.warn(
@@ -120,7 +127,7 @@ final class Checkpoints implements CheckpointRenewal {
   }
 
   void writeOffsets() {
-    for (LogDirectory directory : partitions.directories().online()) {
+    for (LogDirectory directory : logManager.directories().online()) {
       collect(directory, all -> writeOffsets(directory, all));
     }
   }
@@ -130,16 +137,16 @@ final class Checkpoints implements CheckpointRenewal {
     lane.execute(() -> collect(directory, all -> writeCleaned(directory, all)));
   }
 
-  private boolean writeHighWatermarks(LogDirectory directory, Set<Positions> all) {
+  private boolean writeHighWatermarks(LogDirectory directory, Set<LogPositions> all) {
     return writeChanged(directory, all, highWatermarks, directory::writeHighWatermarks);
   }
 
-  private boolean writeOffsets(LogDirectory directory, Set<Positions> all) {
+  private boolean writeOffsets(LogDirectory directory, Set<LogPositions> all) {
     return writeChanged(directory, all, offsets, directory::writeCheckpoints)
         && writeCleaned(directory, all);
   }
 
-  private boolean writeCleaned(LogDirectory directory, Set<Positions> all) {
+  private boolean writeCleaned(LogDirectory directory, Set<LogPositions> all) {
     return write(directory, () -> directory.writeCleaned(all));
   }
 
@@ -149,9 +156,9 @@ final class Checkpoints implements CheckpointRenewal {
    */
   private boolean writeChanged(
       LogDirectory directory,
-      Set<Positions> all,
-      Map<LogDirectory, Set<Positions>> written,
-      Consumer<Collection<Positions>> writer) {
+      Set<LogPositions> all,
+      Map<LogDirectory, Set<LogPositions>> written,
+      Consumer<Collection<LogPositions>> writer) {
     return all.equals(written.get(directory))
         || write(
             directory,
@@ -166,15 +173,15 @@ final class Checkpoints implements CheckpointRenewal {
    * is then still intact.
    */
   private boolean write(LogDirectory directory, Runnable writer) {
-    if (partitions.directories().isOffline(directory)) {
+    if (logManager.directories().isOffline(directory)) {
       return true;
     }
     try {
       writer.run();
       return true;
     } catch (StorageException failed) {
-      partitions.onCheckpointFailure(directory, failed);
-      return partitions.directories().isOffline(directory);
+      logManager.onCheckpointFailure(directory, failed);
+      return logManager.directories().isOffline(directory);
     }
   }
 
@@ -182,17 +189,17 @@ final class Checkpoints implements CheckpointRenewal {
    * Collects the log offsets from every storage lane. Runs on this lane, so collections complete in
    * the order in which they started and a checkpoint is never overwritten with older offsets.
    */
-  private void collect(LogDirectory directory, Consumer<Set<Positions>> whenAll) {
+  private void collect(LogDirectory directory, Consumer<Set<LogPositions>> whenAll) {
     List<StorageLane> owners = new ArrayList<>();
-    partitions.storageLanes().forEach(owners::add);
+    logManager.storageLanes().forEach(owners::add);
     int[] left = {owners.size()}; // accessed only on this lane
-    Set<Positions> all = new HashSet<>(); // accessed only on this lane
+    Set<LogPositions> all = new HashSet<>(); // accessed only on this lane
     for (StorageLane owner : owners) {
       owner
           .lane()
           .execute(
               () -> {
-                List<Positions> positions = owner.positions(directory);
+                List<LogPositions> positions = owner.positions(directory);
                 lane.execute(
                     () -> {
                       all.addAll(positions);

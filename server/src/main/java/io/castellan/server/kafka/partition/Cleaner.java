@@ -31,7 +31,8 @@ public final class Cleaner implements AutoCloseable {
   public record Settings(
       int threads, long backoffMs, CleanerBench.Share share, double bytesPerSecond) {}
 
-  private final Partitions partitions;
+  private final LogManager logManager;
+  private final PartitionTable table;
   private final Lane lane;
   private final IntFunction<LaneGroup> lanes;
   private final Consumer<LogDirectory> onCleaned;
@@ -48,11 +49,13 @@ public final class Cleaner implements AutoCloseable {
    * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
    */
   public Cleaner(
-      Partitions partitions,
+      LogManager logManager,
+      PartitionTable table,
       Lane lane,
       IntFunction<LaneGroup> lanes,
       Consumer<LogDirectory> onCleaned) {
-    this.partitions = partitions;
+    this.logManager = logManager;
+    this.table = table;
     this.lane = lane;
     this.lanes = lanes;
     this.onCleaned = onCleaned;
@@ -93,7 +96,8 @@ public final class Cleaner implements AutoCloseable {
 
   private void begin(Settings wanted) {
     CleanerCrew next =
-        new CleanerCrew(wanted, partitions, lanes.apply(wanted.threads()), onCleaned, counts);
+        new CleanerCrew(
+            wanted, logManager, table, lanes.apply(wanted.threads()), onCleaned, counts);
     crew = next;
     next.start();
   }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  */
 final class CleanerCrew implements AutoCloseable {
   private final Cleaner.Settings settings;
-  private final Partitions partitions;
+  private final LogManager logManager;
   private final LaneGroup lanes;
   private final Consumer<LogDirectory> onCleaned;
   private final CleanerCounts counts;
@@ -32,17 +32,18 @@ final class CleanerCrew implements AutoCloseable {
    */
   CleanerCrew(
       Cleaner.Settings settings,
-      Partitions partitions,
+      LogManager logManager,
+      PartitionTable table,
       LaneGroup lanes,
       Consumer<LogDirectory> onCleaned,
       CleanerCounts counts) {
     this.settings = settings;
-    this.partitions = partitions;
+    this.logManager = logManager;
     this.lanes = lanes;
     this.onCleaned = onCleaned;
     this.counts = counts;
     this.boardLane = lanes.of(0);
-    this.board = new CleanerBoard(boardLane, partitions.table());
+    this.board = new CleanerBoard(boardLane, table);
   }
 
   void start() {
@@ -74,7 +75,7 @@ final class CleanerCrew implements AutoCloseable {
     atWork++;
     CleanerRun run =
         new CleanerRun(
-            lane, pick, bench, partitions, outcome -> onEnded(pick, outcome, lane, bench, brake));
+            lane, pick, bench, logManager, outcome -> onEnded(pick, outcome, lane, bench, brake));
     lane.execute(run::begin);
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.kafka.log.CleanedSegment;
 import io.castellan.server.kafka.log.CleanerBench;
 import io.castellan.server.kafka.log.Compaction;
 import io.castellan.server.kafka.log.CompactionStoppedException;
@@ -47,7 +48,7 @@ final class CleanerRun {
   private final PartitionLog source;
 
   private final CleanerBench bench;
-  private final Partitions partitions;
+  private final LogManager logManager;
   private final Consumer<Outcome> whenEnded;
   private @Nullable Compaction compaction;
 
@@ -67,14 +68,14 @@ final class CleanerRun {
       Lane lane,
       CleanerBoard.Pick pick,
       CleanerBench bench,
-      Partitions partitions,
+      LogManager logManager,
       Consumer<Outcome> whenEnded) {
     this.lane = lane;
     this.pick = pick;
     this.partition = pick.partition();
     this.source = partition.log();
     this.bench = bench;
-    this.partitions = partitions;
+    this.logManager = logManager;
     this.whenEnded = whenEnded;
   }
 
@@ -96,13 +97,13 @@ final class CleanerRun {
   }
 
   private void checkpoint(@Nullable Long recoveryPoint) {
-    LogDirectory directory = partitions.directoryOf(partition);
+    LogDirectory directory = logManager.directoryOf(partition);
     if (directory == null
         || recoveryPoint == null
         || recoveryPoint < pick.range().firstUncleanableOffset()) {
       end(Outcome.GIVEN_UP);
     } else {
-      partitions.renewCheckpoints(
+      logManager.renewCheckpoints(
           directory,
           () -> lane.execute(this::compact),
           () -> lane.execute(() -> end(Outcome.GIVEN_UP)));
@@ -133,7 +134,7 @@ final class CleanerRun {
                 clean -> onClean(Boolean.TRUE.equals(clean)));
             return;
           }
-          Compaction.Cleaned cleaned = running.cleanNext(producers);
+          CleanedSegment cleaned = running.cleanNext(producers);
           swap = Swap.NOT_TRIED;
           onLog(
               partitionLog -> replace(partitionLog, cleaned),
@@ -146,7 +147,7 @@ final class CleanerRun {
    * the log has changed or is being moved.
    */
   private @Nullable Map<Long, LastRecord> replace(
-      PartitionLog partitionLog, Compaction.Cleaned cleaned) {
+      PartitionLog partitionLog, CleanedSegment cleaned) {
     swap = Swap.TRIED;
     if (partition.isMoving()
         || !partitionLog.replace(cleaned, partition.lane().clock().wallClockMs())) {
@@ -157,7 +158,7 @@ final class CleanerRun {
   }
 
   private void onReplaced(
-      Compaction running, Compaction.Cleaned cleaned, @Nullable Map<Long, LastRecord> producers) {
+      Compaction running, CleanedSegment cleaned, @Nullable Map<Long, LastRecord> producers) {
     attempt(
         () -> {
           if (producers == null && swap == Swap.TRIED) {
@@ -188,7 +189,7 @@ final class CleanerRun {
         bytesBefore,
         bytesAfter,
         lane.clock().monotonicMs() - startedMs);
-    end(new Outcome(partitions.directoryOf(partition), null));
+    end(new Outcome(logManager.directoryOf(partition), null));
   }
 
   /**
@@ -233,7 +234,7 @@ final class CleanerRun {
         end(Outcome.GIVEN_UP);
         return;
       }
-      LogDirectory directory = partitions.directoryOf(partition);
+      LogDirectory directory = logManager.directoryOf(partition);
       if (failed instanceof StorageException disk
           && failed.getCause() instanceof IOException
           && directory != null
@@ -246,7 +247,7 @@ final class CleanerRun {
               partition.topicPartition(),
               disk);
         } else {
-          partitions.onDiskFailure(directory, disk);
+          logManager.onDiskFailure(directory, disk);
         }
         end(Outcome.GIVEN_UP);
       } else {

@@ -31,14 +31,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by its lane, except for methods marked thread-safe.
  */
-public final class LogMover implements AutoCloseable {
+public final class LogMover implements Partitions.Listener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogMover.class);
   private static final long RETRY_MS = 1000;
 
   /** The longest that a throttled move sleeps before it checks the rate again. */
   private static final long HELD_BACK_MS = 1000;
 
-  private final Partitions partitions;
+  private final LogManager logManager;
+  private final PartitionTable table;
   private final Lane lane;
   private final LogCopier copier = new LogCopier();
   private final MovePace pace;
@@ -52,12 +53,12 @@ public final class LogMover implements AutoCloseable {
    * @param bytesPerSecond a thread-safe supplier of the rate limit for all moves, {@link
    *     Long#MAX_VALUE} for none
    */
-  public LogMover(Partitions partitions, Lane lane, LongSupplier bytesPerSecond) {
-    this.partitions = partitions;
+  public LogMover(
+      LogManager logManager, PartitionTable table, Lane lane, LongSupplier bytesPerSecond) {
+    this.logManager = logManager;
+    this.table = table;
     this.lane = lane;
     this.pace = new MovePace(bytesPerSecond);
-    partitions.onServed(this::resume);
-    partitions.onDeleted(this::cancel);
   }
 
   /** Returns the moves in progress. Thread-safe. */
@@ -76,7 +77,7 @@ public final class LogMover implements AutoCloseable {
    *     created in that directory if it is assigned later
    */
   public ErrorCode move(TopicPartition topicPartition, String directory) {
-    LogDirectories directories = partitions.directories();
+    LogDirectories directories = logManager.directories();
     Path path = directories.configured(directory);
     if (path == null) {
       return ErrorCode.LOG_DIR_NOT_FOUND;
@@ -85,7 +86,7 @@ public final class LogMover implements AutoCloseable {
     if (target == null) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    PartitionProxy proxy = partitions.table().find(topicPartition);
+    PartitionProxy proxy = table.find(topicPartition);
     if (proxy == null) {
       directories.prefer(topicPartition, target);
       return ErrorCode.REPLICA_NOT_AVAILABLE;
@@ -113,9 +114,10 @@ public final class LogMover implements AutoCloseable {
   }
 
   /** Resumes a move that a previous process started, once the partition is served. */
-  private void resume(Partition partition) {
+  @Override
+  public void onRoleChanged(Partition partition) {
     TopicPartition topicPartition = partition.topicPartition();
-    LogDirectories.Future left = partitions.directories().takeFuture(topicPartition);
+    LogDirectories.Future left = logManager.directories().takeFuture(topicPartition);
     if (left != null) {
       begin(new LogMove(partition, left.directory(), left.path(), lane));
     }
@@ -147,6 +149,11 @@ public final class LogMover implements AutoCloseable {
       letCompact(move);
       log.info("Cancelled the move to another log directory partition={}", topicPartition);
     }
+  }
+
+  @Override
+  public void onDeleted(TopicPartition topicPartition) {
+    cancel(topicPartition);
   }
 
   private static void letCompact(LogMove move) {
@@ -216,7 +223,7 @@ public final class LogMover implements AutoCloseable {
       lane.execute(() -> attempt(move, () -> step(move)));
       return;
     }
-    partitions.replaceLog(partition, future(move), move.target());
+    logManager.replaceLog(partition, future(move), move.target());
     partition.onMoveEnded(move);
     moves.remove(move.topicPartition(), move);
     log.info(
@@ -283,9 +290,9 @@ public final class LogMover implements AutoCloseable {
     Path path = failed.path();
     if (failed.getCause() != null && path != null) {
       boolean ofTarget = path.startsWith(move.targetDirectory());
-      LogDirectory broken = ofTarget ? move.target() : partitions.directoryOf(move.partition());
+      LogDirectory broken = ofTarget ? move.target() : logManager.directoryOf(move.partition());
       if (broken != null) {
-        partitions.onDiskFailure(broken, failed);
+        logManager.onDiskFailure(broken, failed);
       }
     }
   }

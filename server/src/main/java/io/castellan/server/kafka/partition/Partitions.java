@@ -1,49 +1,36 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.log.LogConfig;
 import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.LogRecovery;
-import io.castellan.server.kafka.log.OpenFiles;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionMetadata;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Manages all partitions on this broker: loads their logs at startup, applies the controller's
- * requests, and closes the logs at shutdown.
+ * Manages the replicas of this broker: recovers them at startup and applies the controller's
+ * LeaderAndIsr and StopReplica requests. The logs and their directories belong to the {@link
+ * LogManager}.
  *
- * <p>All work for a partition runs on its storage lane, chosen by the hash of the topic partition,
- * so this class holds only thread-safe tables. {@link #start} must be called first, on one thread,
- * and {@link #close} last.
+ * <p>All work on a partition runs on its storage lane, which is chosen by the partition's name.
+ * This class holds only tables that any thread may read.
  */
-public final class Partitions implements PartitionHost, AutoCloseable {
+public final class Partitions implements PartitionHost {
   private static final Logger log = LoggerFactory.getLogger(Partitions.class);
 
   /** The leader epoch of a StopReplica request for a topic that is being deleted. */
@@ -66,50 +53,73 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       LogConfig defaults,
       BiFunction<String, Map<String, String>, LogConfig> topicConfig) {}
 
+  /** Observes the replicas of this broker. Called on the storage lane of the partition. */
+  public interface Listener {
+    /** Called after a partition has become a leader or a follower. */
+    default void onRoleChanged(Partition partition) {}
+
+    /** Called before the log of a partition is deleted or set aside. */
+    default void onDeleted(TopicPartition topicPartition) {}
+  }
+
   private final Settings settings;
   private final LogDirectories directories;
-  private final LaneGroup lanes;
   private final Clock clock;
   private final NewDisks newDisks;
-  private final PartitionTable table = new PartitionTable();
-  private final Map<Lane, StorageLane> storage = new HashMap<>();
-  private Executor diskWork = Runnable::run;
-  private ReplicaTerms replicaTerms = ReplicaTerms.ALONE;
+  private final LogManager logManager;
+  private final PartitionTable table;
+  private final Listener listener;
+  private final Runnable requestRoles;
+  private final ReplicaTerms replicaTerms;
   private final Map<TopicPartition, String> refused = new ConcurrentHashMap<>();
-  private final Map<LogDirectory, DiskRoom> rooms = new ConcurrentHashMap<>();
-  private final DeletedLogs deletedLogs = new DeletedLogs();
-  private final Set<LogDirectory> notClean = ConcurrentHashMap.newKeySet();
+  private final DeletedLogs deletedLogs;
   private final AtomicBoolean reportDue = new AtomicBoolean();
   private final AtomicInteger stopsUnderWay = new AtomicInteger();
-  private Consumer<Partition> onServed = partition -> {};
-  private volatile Runnable onRoom = () -> {};
-  private Consumer<TopicPartition> onDeleted = topicPartition -> {};
-  private CheckpointRenewal checkpoints = (directory, done, noRoom) -> done.run();
 
-  /**
-   * Creates a replica manager.
-   *
-   * @param directories the open log directories, with their broker and cluster id verified
-   * @param lanes the unstarted storage lanes
-   */
-  public Partitions(Settings settings, LogDirectories directories, LaneGroup lanes, Clock clock) {
+  private Partitions(
+      Settings settings,
+      LogManager logManager,
+      PartitionTable table,
+      ReplicaTerms replicaTerms,
+      Listener listener,
+      Runnable requestRoles) {
     this.settings = settings;
-    this.directories = directories;
-    this.lanes = lanes;
-    this.clock = clock;
+    this.logManager = logManager;
+    this.table = table;
+    this.replicaTerms = replicaTerms;
+    this.listener = listener;
+    this.requestRoles = requestRoles;
+    this.directories = logManager.directories();
+    this.deletedLogs = logManager.deletedLogs();
+    this.clock = logManager.clock();
     this.newDisks = new NewDisks(directories);
-    int mostOpenSegments = OpenFiles.mostSegments() / lanes.all().size();
-    for (Lane lane : lanes.all()) {
-      storage.put(lane, new StorageLane(lane, mostOpenSegments, () -> checkpoints));
-    }
   }
 
   /**
-   * Loads all logs and starts the lanes. No partition is served until its LeaderAndIsr request
-   * arrives.
+   * Opens and recovers every log on disk, then starts the storage lanes. No partition is served
+   * until the controller assigns it a role. If this throws, nothing has started and {@code
+   * logManager} must not be closed, since that would mark the directories as cleanly shut down.
+   *
+   * @param table an empty table, which receives the partitions that are served
+   * @param requestRoles makes the controller send this broker's roles again, as is needed once logs
+   *     that failed on a full disk have been created; called on any lane
    */
-  public void start() {
-    Recovery recovery = new Recovery(directories, this::owner, settings.defaults(), clock);
+  public static Partitions open(
+      Settings settings,
+      LogManager logManager,
+      PartitionTable table,
+      ReplicaTerms replicaTerms,
+      Listener listener,
+      Runnable requestRoles) {
+    Partitions replicaManager =
+        new Partitions(settings, logManager, table, replicaTerms, listener, requestRoles);
+    replicaManager.recoverLogs();
+    logManager.start(settings.defaults().fileDeleteDelayMs());
+    return replicaManager;
+  }
+
+  private void recoverLogs() {
+    Recovery recovery = new Recovery(directories, logManager::owner, settings.defaults(), clock);
     recovery.run(settings.recoveryThreadsPerDirectory());
     recovery
         .refused()
@@ -120,15 +130,6 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       partition.losses().restore();
       checkEnd(partition, one.directory());
     }
-    int next = 0;
-    for (LogDirectory directory : directories.online()) {
-      StorageLane any = storage.get(lanes.of(next++));
-      if (any != null) {
-        directory.resumeDeletions(
-            any.deletions(), clock.wallClockMs() + settings.defaults().fileDeleteDelayMs());
-      }
-    }
-    lanes.start();
   }
 
   /**
@@ -161,52 +162,25 @@ public final class Partitions implements PartitionHost, AutoCloseable {
    */
   private void reportToController() {
     if (reportDue.compareAndSet(false, true)) {
-      Lane lane = lanes.of(0);
+      Lane lane = logManager.anyLane();
       lane.execute(
           () ->
               lane.schedule(
                   REPORT_DELAY_MS,
                   () -> {
                     reportDue.set(false);
-                    onRoom.run();
+                    requestRoles.run();
                   }));
     }
   }
 
-  /** Sets the executor for deferrable work that blocks on disk. Call before {@link #start}. */
-  public void diskWork(Executor executor) {
-    diskWork = executor;
-  }
-
-  /** Enables replication with other brokers. Call before {@link #start}. */
-  public void replicate(ReplicaTerms terms) {
-    replicaTerms = terms;
+  public LogManager logManager() {
+    return logManager;
   }
 
   /** Returns the table of served partitions. */
   public PartitionTable table() {
     return table;
-  }
-
-  public LogDirectories directories() {
-    return directories;
-  }
-
-  /** Returns the directory that holds a partition's log, or null if the partition was deleted. */
-  @Nullable LogDirectory directoryOf(Partition partition) {
-    return directories.placeOf(partition.topicPartition());
-  }
-
-  Iterable<StorageLane> storageLanes() {
-    return storage.values();
-  }
-
-  private StorageLane owner(TopicPartition partition) {
-    StorageLane owner = storage.get(lanes.of(partition.hashCode()));
-    if (owner == null) {
-      throw new IllegalStateException("No storage lane found for partition " + partition);
-    }
-    return owner;
   }
 
   private Partition newPartition(
@@ -216,9 +190,9 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         owner,
         partitionLog,
         directory.path(),
-        room(directory),
+        logManager.room(directory),
         replicaTerms,
-        this::onLogFailure,
+        logManager::onLogFailure,
         this::reportToController);
   }
 
@@ -228,7 +202,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       return CompletableFuture.completedFuture(ErrorCode.STALE_CONTROLLER_EPOCH);
     }
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
-    StorageLane owner = owner(decision.topicPartition());
+    StorageLane owner = logManager.owner(decision.topicPartition());
     owner.lane().executeUnlent(() -> applyAndRespond(owner, decision, outcome));
     return outcome;
   }
@@ -246,7 +220,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       outcome.complete(error);
     } else {
       Runnable respond = () -> outcome.complete(error);
-      checkpoints.renew(before.directory(), respond, respond);
+      logManager.renewCheckpoints(before.directory(), respond, respond);
     }
   }
 
@@ -282,7 +256,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
     try {
       StorageLane.Hosted hosted = owner.get(topicPartition);
-      if (hosted != null && !agreeOnTopicId(hosted, decision.topicId())) {
+      if (hosted != null && !logManager.agreeOnTopicId(hosted, decision.topicId())) {
         if (!setAside(owner, hosted, decision)) {
           return ErrorCode.INCONSISTENT_TOPIC_ID;
         }
@@ -295,7 +269,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         return ErrorCode.KAFKA_STORAGE_ERROR;
       }
       Partition partition = hosted.partition();
-      if (!agreeOnTopicId(hosted, decision.topicId())) {
+      if (!logManager.agreeOnTopicId(hosted, decision.topicId())) {
         return ErrorCode.INCONSISTENT_TOPIC_ID;
       }
       if (!partition.losses().admits(decision) || partition.isOffline()) {
@@ -307,19 +281,19 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       }
       partition.onDecision(decision, config);
       table.put(partition.proxy(), decision.topicId());
-      onServed.accept(partition);
+      listener.onRoleChanged(partition);
       owner.roleNews().onRole(partition);
       return ErrorCode.NONE;
     } catch (StorageException failed) {
       LogDirectory failing = directories.placeOf(topicPartition);
       if (failing != null && failed.isFull()) {
-        room(failing).onFull(failed, clock.monotonicMs());
+        logManager.room(failing).onFull(failed, clock.monotonicMs());
         if (owner
             .postponed()
             .add(
                 decision,
                 again -> onDecision(owner, again) != ErrorCode.KAFKA_STORAGE_ERROR,
-                onRoom)) {
+                requestRoles)) {
           owner
               .logger()
               .log(
@@ -336,7 +310,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
             topicPartition,
             failed);
       } else {
-        onDiskFailure(failing, failed);
+        logManager.onDiskFailure(failing, failed);
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
@@ -392,62 +366,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
             clock.wallClockMs());
     owner.put(directory, newPartition(owner, directory, created));
     if (remembered) {
-      // the disk was too full at startup to remove the previous log's entries
-      renewCheckpoints(directory);
+      logManager.renewCheckpoints(
+          directory); // the disk was too full at startup to remove the previous log's entries
     }
     return owner.get(topicPartition);
-  }
-
-  /**
-   * Returns true if the log belongs to this topic id, assigning the id if the log has none. A log
-   * of an earlier topic with the same name must not be reused (KIP-516).
-   */
-  private boolean agreeOnTopicId(StorageLane.Hosted hosted, Uuid topicId) {
-    if (topicId.isZero()) {
-      return true;
-    }
-    Partition partition = hosted.partition();
-    Uuid known = partition.topicId();
-    if (known == null) {
-      Path directory = partition.log().directory();
-      known = readTopicId(partition);
-      if (known == null) {
-        known = topicId;
-        partition.identity().write(new TopicIdFile(directory, topicId));
-        diskWork.execute(() -> writeTopicId(partition, hosted.directory()));
-      }
-      partition.identity().is(known);
-    }
-    return known.equals(topicId);
-  }
-
-  /**
-   * Reads the topic id from {@code partition.metadata}. Returns null for a missing or corrupt file,
-   * which is then rebuilt from the controller's id.
-   */
-  private static @Nullable Uuid readTopicId(Partition partition) {
-    String problem = "the file is missing";
-    try {
-      Uuid known = PartitionMetadata.read(partition.log().directory());
-      if (known != null || partition.log().logEndOffset() == 0) {
-        return known;
-      }
-    } catch (StorageException damaged) {
-      if (damaged.getCause() != null) {
-        throw damaged;
-      }
-      problem = String.valueOf(damaged.getMessage());
-    }
-    partition
-        .logger()
-        .log(
-            log,
-            Level.WARN,
-            "Rebuilding partition.metadata with the topic id from the controller",
-            partition.topicPartition(),
-            "reason={}",
-            problem);
-    return null;
   }
 
   /**
@@ -479,10 +401,10 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     }
     partition.identity().endFile();
     Path kept = hosted.directory().setAside(partition.log());
-    onDeleted.accept(topicPartition);
+    listener.onDeleted(topicPartition);
     owner.remove(topicPartition);
-    deleteFuture(owner, topicPartition);
-    renewCheckpoints(hosted.directory());
+    logManager.deleteFuture(owner, topicPartition);
+    logManager.renewCheckpoints(hosted.directory());
     owner
         .logger()
         .log(
@@ -499,31 +421,11 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     return true;
   }
 
-  private void writeTopicId(Partition partition, LogDirectory directory) {
-    try {
-      partition.identity().awaitFile();
-    } catch (StorageException failed) {
-      onCheckpointFailure(directory, failed);
-    }
-  }
-
-  /**
-   * Deletes a future log from a previous process whose move was never resumed, so that it does not
-   * outlive its topic.
-   */
-  private void deleteFuture(StorageLane owner, TopicPartition topicPartition) {
-    LogDirectories.Future left = directories.takeFuture(topicPartition);
-    if (left != null && !directories.isOffline(left.directory())) {
-      left.directory()
-          .deleteFuture(topicPartition, left.path(), owner.deletions(), clock.wallClockMs());
-    }
-  }
-
   @Override
   public CompletionStage<ErrorCode> stopReplica(
       TopicPartition topicPartition, int leaderEpoch, boolean delete) {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
-    StorageLane owner = owner(topicPartition);
+    StorageLane owner = logManager.owner(topicPartition);
     stopsUnderWay.incrementAndGet();
     owner
         .lane()
@@ -533,7 +435,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
               ErrorCode error = onStop(owner, topicPartition, leaderEpoch, delete);
               stopsUnderWay.decrementAndGet();
               if (delete && place != null && error == ErrorCode.NONE) {
-                checkpoints.renew(place, deletedLogs.add(topicPartition, place, outcome), null);
+                logManager.renewCheckpoints(
+                    place, deletedLogs.add(topicPartition, place, outcome), null);
               } else {
                 outcome.complete(error);
               }
@@ -558,9 +461,8 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         table.remove(topicPartition);
         partition.onStop(leaderEpoch);
         if (delete) {
-          onDeleted.accept(topicPartition);
-          // before a recreated topic can reuse the directory name
-          partition.identity().endFile();
+          listener.onDeleted(topicPartition);
+          partition.identity().endFile(); // before a recreated topic can reuse the directory name
           hosted.directory().deleteLog(partition.log(), owner.deletions(), clock.wallClockMs());
           owner.remove(topicPartition);
         }
@@ -572,7 +474,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
         refused.remove(topicPartition);
       }
       if (delete) {
-        deleteFuture(owner, topicPartition);
+        logManager.deleteFuture(owner, topicPartition);
         directories.forget(topicPartition);
         owner
             .logger()
@@ -590,7 +492,7 @@ public final class Partitions implements PartitionHost, AutoCloseable {
       return ErrorCode.NONE;
     } catch (StorageException failed) {
       if (place != null) {
-        onCheckpointFailure(place, failed);
+        logManager.onCheckpointFailure(place, failed);
       }
       if (failed.isRetriable()) {
         // the controller then resends StopReplica
@@ -605,230 +507,6 @@ public final class Partitions implements PartitionHost, AutoCloseable {
     LogConfig config = settings.topicConfig().apply(topic, topicConfig);
     for (PartitionProxy partition : table.ofTopic(topic)) {
       partition.updateConfig(config);
-    }
-  }
-
-  /**
-   * Sets the listener that is called, on a partition's lane, when it becomes leader or follower.
-   * Call before any partition is served.
-   */
-  void onServed(Consumer<Partition> listener) {
-    onServed = listener;
-  }
-
-  /**
-   * Sets the listener that asks the controller to resend this broker's partition states, for
-   * example once a full disk has space again. It may be called on any lane.
-   */
-  public void onRoom(Runnable listener) {
-    onRoom = listener;
-  }
-
-  /**
-   * Sets the listener that is called, on a partition's lane, when its log is deleted. Call before
-   * any partition is served.
-   */
-  void onDeleted(Consumer<TopicPartition> listener) {
-    onDeleted = listener;
-  }
-
-  /**
-   * Sets the service that rewrites checkpoints after a log is truncated, moved or deleted. Call
-   * before any partition is served.
-   */
-  void checkpointBy(CheckpointRenewal renewal) {
-    checkpoints = renewal;
-  }
-
-  /** Rewrites a directory's checkpoints; see {@link CheckpointRenewal#renew}. Thread-safe. */
-  void renewCheckpoints(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
-    checkpoints.renew(directory, done, noRoom);
-  }
-
-  private void renewCheckpoints(LogDirectory directory) {
-    checkpoints.renew(directory, () -> {}, null);
-  }
-
-  /**
-   * Replaces a partition's log with its future log in another directory. Runs on the partition's
-   * lane.
-   *
-   * @param future the future log, which must have caught up
-   */
-  void replaceLog(Partition partition, PartitionLog future, LogDirectory target) {
-    TopicPartition topicPartition = partition.topicPartition();
-    StorageLane owner = owner(topicPartition);
-    LogDirectory source = directories.placeOf(topicPartition);
-    partition.identity().endFile(); // the pending file belongs to the old directory
-    long nowMs = clock.wallClockMs();
-    PartitionLog adopted =
-        target.adopt(
-            future,
-            partition.log().logStartOffset(),
-            partition.log().highWatermark(),
-            partition.config(),
-            owner.deletions(),
-            owner.lane()::assertOwner,
-            nowMs);
-    PartitionLog before = partition.replaceLog(adopted, target.path(), room(target));
-    owner.put(target, partition);
-    directories.place(topicPartition, target);
-    if (source != null) {
-      try {
-        source.deleteLog(before, owner.deletions(), nowMs);
-      } catch (StorageException failed) {
-        // the next startup finds both logs and keeps the new one
-        onCheckpointFailure(source, failed);
-      }
-      renewCheckpoints(source);
-    }
-    // otherwise a crash now would make recovery scan the whole new log
-    renewCheckpoints(target);
-  }
-
-  /** Returns the disk-full state of a directory. */
-  DiskRoom room(LogDirectory directory) {
-    return rooms.computeIfAbsent(directory, any -> new DiskRoom(directory.path()));
-  }
-
-  /**
-   * Handles a failed checkpoint write. If the disk is only full, the old checkpoint remains valid
-   * and the directory stays online.
-   */
-  void onCheckpointFailure(LogDirectory directory, StorageException why) {
-    if (why.isFull()) {
-      room(directory).onFull(why, clock.monotonicMs());
-      deletedLogs.onFull(directory, why);
-    } else {
-      onDiskFailure(directory, why);
-    }
-  }
-
-  /**
-   * Takes a failed directory and its partitions offline. A missing file in a directory that still
-   * exists is not a disk failure; its log is repaired instead.
-   */
-  void onDiskFailure(LogDirectory directory, StorageException why) {
-    if (why.isMissing() && directory.isInPlace()) {
-      log.warn("File was deleted while the server was running reason={}", why.getMessage());
-      Path file = Objects.requireNonNull(why.path());
-      storage.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
-      return;
-    }
-    directories.takeOffline(directory.path(), why);
-    for (StorageLane owner : storage.values()) {
-      owner
-          .lane()
-          .execute(
-              () -> {
-                for (StorageLane.Hosted one : owner.all()) {
-                  if (one.directory() == directory) {
-                    one.partition().onOffline();
-                  }
-                }
-              });
-    }
-  }
-
-  /**
-   * Closes all logs, stops the lanes, writes the checkpoints and marks each healthy directory as
-   * cleanly shut down.
-   */
-  @Override
-  public void close() {
-    Map<LogDirectory, List<LogDirectory.Positions>> closed = new ConcurrentHashMap<>();
-    directories.online().forEach(directory -> closed.put(directory, new ArrayList<>()));
-    CountDownLatch left = new CountDownLatch(storage.size());
-    for (StorageLane owner : storage.values()) {
-      owner
-          .lane()
-          .execute(
-              () -> {
-                try {
-                  owner.closeLogs(
-                      (directory, positions) ->
-                          closed.computeIfPresent(
-                              directory,
-                              (key, list) -> {
-                                list.add(positions);
-                                return list;
-                              }),
-                      this::onCloseFailure,
-                      notClean::add);
-                } finally {
-                  left.countDown();
-                }
-              });
-    }
-    try {
-      if (!left.await(60, TimeUnit.SECONDS)) {
-        log.error("Logs did not close within 60 s; the next startup will run log recovery");
-        return;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return;
-    } finally {
-      lanes.close();
-    }
-    closed.forEach(this::markClean);
-  }
-
-  /**
-   * Returns true once all storage lanes have terminated after {@link #close}, so nothing writes to
-   * the logs.
-   */
-  public boolean hasEnded() {
-    return lanes.all().stream().allMatch(Lane::hasEnded);
-  }
-
-  private void onLogFailure(PartitionLog failedLog, StorageException why) {
-    Path path = failedLog.directory().getParent();
-    LogDirectory directory = path == null ? null : directories.online(path);
-    if (directory != null) {
-      onDiskFailure(directory, why);
-    }
-  }
-
-  private void onCloseFailure(PartitionLog failedLog, StorageException why) {
-    Path path = failedLog.directory().getParent();
-    LogDirectory directory = path == null ? null : directories.online(path);
-    if (directory == null) {
-      return;
-    }
-    if (why.isFull() || why.getCause() == null || (why.isMissing() && directory.isInPlace())) {
-      notClean.add(directory);
-      log.error(
-          "Failed to close the log; the next startup will recover it partition={} reason={}",
-          failedLog.topicPartition(),
-          why.getMessage());
-    } else {
-      directories.takeOffline(directory.path(), why);
-    }
-  }
-
-  private void markClean(LogDirectory directory, List<LogDirectory.Positions> positions) {
-    if (directories.isOffline(directory)) {
-      return;
-    }
-    try {
-      directory.restoreMeta(clock.wallClockMs());
-      directory.writeCheckpoints(positions);
-      directory.writeHighWatermarks(positions);
-      directory.writeCleaned(positions);
-      if (!notClean.contains(directory)) {
-        directory.markCleanShutdown();
-      }
-    } catch (StorageException failed) {
-      if (failed.isFull()) {
-        log.error(
-            "Cannot write checkpoints because the disk is full; the next startup will run log"
-                + " recovery directory={} reason={}",
-            directory.path(),
-            failed.getMessage());
-      } else {
-        directories.takeOffline(directory.path(), failed);
-      }
     }
   }
 }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.log.DeletionQueue;
 import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.LogPositions;
 import io.castellan.server.kafka.log.OpenFiles;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.PartitionLogger;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +45,7 @@ final class StorageLane {
   private final PostponedDecisions postponed;
   private final RoleNews roleNews;
   private final PartitionLogger logger;
-  private final Supplier<CheckpointRenewal> checkpoints;
+  private final Checkpoints checkpoints;
   private volatile boolean slow;
   private long slowAtNanos;
 
@@ -55,7 +55,7 @@ final class StorageLane {
    * @param maxOpenSegments the limit on segments with open files
    * @param checkpoints supplies the service that rewrites checkpoints
    */
-  StorageLane(Lane lane, int mostOpenSegments, Supplier<CheckpointRenewal> checkpoints) {
+  StorageLane(Lane lane, int mostOpenSegments, Checkpoints checkpoints) {
     this.lane = lane;
     this.postponed = new PostponedDecisions(lane);
     this.roleNews = new RoleNews(lane);
@@ -168,9 +168,9 @@ final class StorageLane {
   }
 
   /** Returns the checkpoint offsets of this lane's logs in a directory. */
-  List<LogDirectory.Positions> positions(LogDirectory directory) {
+  List<LogPositions> positions(LogDirectory directory) {
     lane.assertOwner();
-    List<LogDirectory.Positions> positions = new ArrayList<>();
+    List<LogPositions> positions = new ArrayList<>();
     for (Hosted one : hosted.values()) {
       if (one.directory() == directory) {
         positions.add(one.partition().log().positions());
@@ -190,17 +190,15 @@ final class StorageLane {
     if (one == null) {
       done.run();
     } else {
-      checkpoints
-          .get()
-          .renew(one.directory(), () -> lane.execute(done), () -> lane.execute(noRoom));
+      checkpoints.renew(one.directory(), () -> lane.execute(done), () -> lane.execute(noRoom));
     }
   }
 
-  /** Schedules a test write to a partition's disk; see {@link CheckpointRenewal#test}. */
+  /** See {@link Checkpoints#test}. */
   void testDiskOf(TopicPartition topicPartition) {
     Hosted one = get(topicPartition);
     if (one != null) {
-      checkpoints.get().test(one.directory());
+      checkpoints.test(one.directory());
     }
   }
 
@@ -212,7 +210,7 @@ final class StorageLane {
    * @param onUnclean receives the directory of each log that needs recovery at the next startup
    */
   void closeLogs(
-      BiConsumer<LogDirectory, LogDirectory.Positions> closed,
+      BiConsumer<LogDirectory, LogPositions> closed,
       BiConsumer<PartitionLog, StorageException> onFailure,
       Consumer<LogDirectory> unclean) {
     lane.assertOwner();

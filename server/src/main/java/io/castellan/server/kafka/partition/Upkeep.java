@@ -75,7 +75,7 @@ public final class Upkeep {
 
   private final Settings settings;
   private final LongSupplier producerExpirationMs;
-  private final Partitions partitions;
+  private final LogManager logManager;
   private final Lane lane;
   private final Checkpoints checkpoints;
 
@@ -93,18 +93,17 @@ public final class Upkeep {
   public Upkeep(
       Settings settings,
       LongSupplier producerExpirationMs,
-      Partitions partitions,
+      LogManager logManager,
       Lane lane,
       LaneGroup forces) {
     this.settings = settings;
     this.producerExpirationMs = producerExpirationMs;
-    this.partitions = partitions;
+    this.logManager = logManager;
     this.lane = lane;
-    for (LogDirectory directory : partitions.directories().online()) {
+    for (LogDirectory directory : logManager.directories().online()) {
       this.forces.put(directory, forces.of(this.forces.size()));
     }
-    this.checkpoints = new Checkpoints(partitions, lane);
-    partitions.checkpointBy(checkpoints);
+    this.checkpoints = logManager.checkpoints();
   }
 
   /** Schedules the periodic tasks. Thread-safe, and may be called before the lane is started. */
@@ -125,7 +124,7 @@ public final class Upkeep {
           repeat(often, often, this::deleteFiles);
           repeat(FILE_CHECK_MS, FILE_CHECK_MS, () -> checkAppendedFiles(FILES_PER_CHECK));
           repeat(often, often, () -> checkAppendedFiles(Integer.MAX_VALUE));
-          for (StorageLane owner : partitions.storageLanes()) {
+          for (StorageLane owner : logManager.storageLanes()) {
             owner.lane().execute(() -> verifyNext(owner, owner.all().iterator()));
           }
           repeat(
@@ -148,7 +147,7 @@ public final class Upkeep {
   }
 
   private void forEachLog(BiConsumer<PartitionLog, Long> work) {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner
           .lane()
           .executeUnlent(
@@ -162,7 +161,7 @@ public final class Upkeep {
   }
 
   private void applyRetention() {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner.lane().executeUnlent(() -> owner.all().forEach(one -> applyRetention(one.partition())));
     }
   }
@@ -198,7 +197,7 @@ public final class Upkeep {
   }
 
   private void checkAppendedFiles(int most) {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner
           .lane()
           .executeUnlent(
@@ -263,7 +262,7 @@ public final class Upkeep {
   }
 
   private void expireReplicas() {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner.lane().execute(() -> owner.all().forEach(one -> one.partition().expireReplicas()));
     }
   }
@@ -278,14 +277,14 @@ public final class Upkeep {
   }
 
   private void deleteFiles() {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner.lane().executeUnlent(() -> owner.runDeletions(owner.lane().clock().wallClockMs()));
     }
   }
 
   /** Fsyncs closed segments on the flush lanes, so that appends do not wait for it. */
   private void forceClosedSegments() {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner
           .lane()
           .execute(
@@ -308,7 +307,7 @@ public final class Upkeep {
 
   /** Writes recovery marks, which bound how much is scanned after a process crash. */
   private void markLogs() {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       owner.lane().execute(() -> markSome(owner.lane(), List.copyOf(owner.all()).iterator()));
     }
   }

@@ -5,6 +5,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.Transport;
 import io.castellan.server.tls.Tls;
 import io.castellan.server.tls.TlsPort;
@@ -14,8 +15,6 @@ import io.castellan.server.zk.store.DataDirectories;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,7 @@ public final class Administration implements AutoCloseable {
 
   private final AdminRooms rooms;
   private final Transport transport;
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final CloseStack resources = new CloseStack();
   private @Nullable AdminHttp http;
   private @Nullable PrometheusHttp prometheus;
 
@@ -77,7 +76,7 @@ public final class Administration implements AutoCloseable {
             ? null
             : new TlsPort(
                 Tls.open(https.tls()), https.only() ? null : rooms.metrics().admin()::onInsecure));
-    parts.push(opened);
+    resources.add(opened);
     http = opened;
     log.info(
         "Started ZooKeeper AdminServer address={} url={}", opened.address(), admin.commandUrl());
@@ -95,7 +94,7 @@ public final class Administration implements AutoCloseable {
     PrometheusHttp opened = new PrometheusHttp(rooms, monitoring.jvmMetrics());
     opened.listen(
         transport, new InetSocketAddress(monitoring.prometheusHost(), monitoring.prometheusPort()));
-    parts.push(opened);
+    resources.add(opened);
     prometheus = opened;
     log.info("Started ZooKeeper Prometheus metrics endpoint address={}", opened.address());
   }
@@ -110,7 +109,7 @@ public final class Administration implements AutoCloseable {
       return;
     }
     Lane lane = new Lane("zk-pause-monitor", PAUSE_LANE_CAPACITY, clock, onFailure);
-    parts.push(lane);
+    resources.add(lane);
     PauseMonitor monitor =
         new PauseMonitor(lane, monitoring, new PauseMetrics(rooms.metrics().registry()));
     lane.execute(monitor::sleep);
@@ -129,13 +128,6 @@ public final class Administration implements AutoCloseable {
 
   @Override
   public void close() {
-    while (!parts.isEmpty()) {
-      AutoCloseable part = parts.pop();
-      try {
-        part.close();
-      } catch (Exception e) {
-        log.error("Failed to close ZooKeeper admin service {}", part.getClass().getSimpleName(), e);
-      }
-    }
+    resources.close();
   }
 }

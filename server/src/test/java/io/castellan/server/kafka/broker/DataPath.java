@@ -3,7 +3,17 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.DeleteRecords;
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.DescribeProducers;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.InitProducerId;
+import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.FetchLimits;
@@ -33,13 +43,13 @@ import io.castellan.server.kafka.handler.Traffic;
 import io.castellan.server.kafka.handler.WriteTxnMarkersHandler;
 import io.castellan.server.kafka.log.AppendOrigin;
 import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.TopicLogs;
 import io.castellan.server.kafka.partition.Append;
 import io.castellan.server.kafka.partition.LeaderAndIsr;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogMover;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.Partitions;
+import io.castellan.server.kafka.partition.TestReplicas;
 import io.castellan.server.kafka.shard.KeyedShards;
 import io.castellan.server.kafka.shard.PartitionShardLog;
 import io.castellan.server.kafka.shard.ShardCheckpoints;
@@ -111,14 +121,7 @@ final class DataPath implements AutoCloseable {
     transport = Transport.open("test-kafka", 2);
     LaneGroup lanes =
         new LaneGroup("test-storage", 2, 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
-    partitions =
-        new Partitions(
-            new Partitions.Settings(
-                BROKER, 1, TopicLogs.DEFAULTS, (topic, own) -> TopicLogs.with(own)),
-            directories,
-            lanes,
-            Clock.SYSTEM);
-    partitions.start();
+    partitions = TestReplicas.open(BROKER, directories, lanes);
     idLane = new Lane("test-ids", 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
     idLane.start();
     ApiTable table = new ApiTable();
@@ -138,9 +141,11 @@ final class DataPath implements AutoCloseable {
     Traffic traffic = new Traffic();
     ClusterLookup cluster = new NoCluster();
     table.serve(
+        ApiVersions.Request.class,
         new ApiVersionsHandler(table, BROKER, "test-cluster", () -> FinalizedFeatures.UNKNOWN));
-    table.serve(new FixedMetadata());
+    table.serve(Metadata.Request.class, new FixedMetadata());
     table.serve(
+        Produce.Request.class,
         new ProduceHandler(
             partitions.table(),
             cluster,
@@ -150,6 +155,7 @@ final class DataPath implements AutoCloseable {
     readLane = new Lane("test-reads", 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
     readLane.start();
     table.serve(
+        Fetch.Request.class,
         new FetchHandler(
             partitions.table(),
             cluster,
@@ -158,23 +164,32 @@ final class DataPath implements AutoCloseable {
             new FetchLimits(50 << 20, 100, 25),
             traffic,
             ReplicationThrottle.NONE));
-    table.serve(new ListOffsetsHandler(partitions.table(), cluster, readLane, Clock.SYSTEM));
-    table.serve(new OffsetForLeaderEpochHandler(partitions.table(), cluster));
-    table.serve(new DeleteRecordsHandler(partitions.table(), cluster));
-    table.serve(new DescribeProducersHandler(partitions.table(), cluster));
     table.serve(
+        ListOffsets.Request.class,
+        new ListOffsetsHandler(partitions.table(), cluster, readLane, Clock.SYSTEM));
+    table.serve(
+        OffsetForLeaderEpoch.Request.class,
+        new OffsetForLeaderEpochHandler(partitions.table(), cluster));
+    table.serve(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions.table(), cluster));
+    table.serve(
+        DescribeProducers.Request.class, new DescribeProducersHandler(partitions.table(), cluster));
+    table.serve(
+        WriteTxnMarkers.Request.class,
         new WriteTxnMarkersHandler(
             partitions.table(),
             cluster,
             new MarkerAppender(
                 Clock.SYSTEM, 1000, (topic, partition, producerId, offset, committed) -> {})));
     table.serve(
+        DescribeLogDirs.Request.class,
         new DescribeLogDirsHandler(
             partitions.table(),
             directories,
-            new LogMover(partitions, readLane, () -> Long.MAX_VALUE),
+            new LogMover(
+                partitions.logManager(), partitions.table(), readLane, () -> Long.MAX_VALUE),
             readLane));
     table.serve(
+        InitProducerId.Request.class,
         new InitProducerIdHandler(
             new ProducerIds(idLane::execute, done -> done.accept(new ProducerIdBlock(4000, 4999))),
             noTransactions(lanes, dir),
@@ -298,7 +313,7 @@ final class DataPath implements AutoCloseable {
   @Override
   public void close() {
     listener.close();
-    partitions.close();
+    partitions.logManager().close();
     idLane.close();
     readLane.close();
     transport.close();
@@ -341,21 +356,6 @@ final class DataPath implements AutoCloseable {
   }
 
   private final class FixedMetadata implements Handler<Metadata.Request, Metadata.Response> {
-    @Override
-    public ApiKey api() {
-      return ApiKey.METADATA;
-    }
-
-    @Override
-    public Class<Metadata.Request> requestType() {
-      return Metadata.Request.class;
-    }
-
-    @Override
-    public Class<Metadata.Response> responseType() {
-      return Metadata.Response.class;
-    }
-
     @Override
     public void handle(
         RequestContext context, Metadata.Request request, Answer<Metadata.Response> answer) {

@@ -25,7 +25,7 @@ class DynamicSettingsTest {
   @Test
   void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
     try (JoinedMember joined = new JoinedMember(dir, Map.of(THREADS, "2"))) {
-      EntityAdmin stored = joined.member().entityAdmin();
+      EntityAdmin stored = joined.member().zkStores().entityAdmin();
       write(stored, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
       assertEquals(3, threads(joined, stored));
       write(stored, "brokers/0", Map.of(THREADS, "4"));
@@ -40,7 +40,7 @@ class DynamicSettingsTest {
   @Test
   void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
     try (JoinedMember joined = new JoinedMember(dir, Map.of(THREADS, "2"))) {
-      EntityAdmin stored = joined.member().entityAdmin();
+      EntityAdmin stored = joined.member().zkStores().entityAdmin();
       Path file = dir.resolve("values");
       write(
           stored,

@@ -50,14 +50,14 @@ class AclStoreTest extends MemberFixture {
       assertEquals(KeeperError.OK, made.get(20, TimeUnit.SECONDS));
     }
     ClusterMember member = joined("");
-    CompletableFuture<Void> known = member.accessRules().follow();
+    CompletableFuture<Void> known = member.zkStores().accessRules().follow();
     Set<AclTable> tables = Collections.newSetFromMap(new IdentityHashMap<>());
     while (!known.isDone()) {
-      tables.add(member.accessRules().table());
+      tables.add(member.zkStores().accessRules().table());
     }
-    tables.add(member.accessRules().table());
+    tables.add(member.zkStores().accessRules().table());
     assertEquals(2, tables.size(), "expected the initial empty snapshot and the complete one");
-    assertEquals(RESOURCES, member.accessRules().table().rules().size());
+    assertEquals(RESOURCES, member.zkStores().accessRules().table().rules().size());
     assertEquals(Decision.ALLOWED, decision(member, topic(7)));
   }
 
@@ -68,9 +68,10 @@ class AclStoreTest extends MemberFixture {
   @Test
   void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
     ClusterMember member = joined("");
-    member.accessRules().follow().get(20, TimeUnit.SECONDS);
+    member.zkStores().accessRules().follow().get(20, TimeUnit.SECONDS);
     CompletableFuture<ErrorCode> done = new CompletableFuture<>();
     member
+        .zkStores()
         .accessRules()
         .change(
             topic(1),
@@ -92,6 +93,7 @@ class AclStoreTest extends MemberFixture {
 
   private static Decision decision(ClusterMember member, ResourcePattern topic) {
     return member
+        .zkStores()
         .accessRules()
         .table()
         .decide("User:eve", "10.0.0.1", Operation.READ, ResourceType.TOPIC, topic.name());

@@ -37,10 +37,13 @@ final class ClusterMemberTest extends MemberFixture {
   @Test
   void createsZnodesRegistersAndBecomesController() throws Exception {
     ClusterMember member = joined("");
-    assertEquals(BROKER, member.image().controllerId());
-    assertTrue(member.isController());
-    assertEquals(ENDPOINTS, requireNonNull(member.image().broker(BROKER)).endpoints());
-    assertEquals(member.brokerEpoch(), requireNonNull(member.image().broker(BROKER)).epoch());
+    assertEquals(BROKER, member.metadataCache().image().controllerId());
+    assertTrue(member.metadataCache().isController());
+    assertEquals(
+        ENDPOINTS, requireNonNull(member.metadataCache().image().broker(BROKER)).endpoints());
+    assertEquals(
+        member.controllerClient().brokerEpoch(),
+        requireNonNull(member.metadataCache().image().broker(BROKER)).epoch());
     for (String path : List.of("/consumers", "/config/ips", "/admin/delete_topics")) {
       assertEquals(KeeperError.OK, exists(path), path);
     }
@@ -52,7 +55,7 @@ final class ClusterMemberTest extends MemberFixture {
     assertTrue(read("/controller").contains("\"brokerid\":3"));
     assertEquals("1", read("/controller_epoch"));
     assertEquals("{\"features\":{},\"version\":2,\"status\":1}", read("/feature"));
-    assertTrue(read("/cluster/id").contains(member.image().clusterId()));
+    assertTrue(read("/cluster/id").contains(member.metadataCache().image().clusterId()));
   }
 
   @Test
@@ -89,12 +92,15 @@ final class ClusterMemberTest extends MemberFixture {
     assertEquals("{\"version\":1,\"config\":{\"a\":\"b\"}}", read("/config/topics/t"));
 
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member.topicAdmin().addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
+    member
+        .zkStores()
+        .topicAdmin()
+        .addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
     shows(member, now -> leads(now, "t", 1));
 
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    member.topicAdmin().requestDeletion("t", deleted::complete);
+    member.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
     shows(member, now -> now.topic("t") == null);
     eventually("/admin/delete_topics/t", KeeperError.NO_NODE);
@@ -163,6 +169,7 @@ final class ClusterMemberTest extends MemberFixture {
     put("/brokers/topics/half/partitions/1/state", state);
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
     member
+        .zkStores()
         .topicAdmin()
         .addPartitions(
             "half", new TreeMap<>(Map.of(1, List.of(3), 2, List.of(3))), grown::complete);
@@ -219,9 +226,10 @@ final class ClusterMemberTest extends MemberFixture {
     put("/config/users/alice%20b", "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}");
     ClusterMember starting = member("");
     starting.identify(OptionalInt.of(BROKER)).get(10, TimeUnit.SECONDS);
-    starting.readUsers().get(10, TimeUnit.SECONDS);
+    starting.zkStores().readUsers().get(10, TimeUnit.SECONDS);
     assertEquals(
-        Map.of("alice b", Map.of("SCRAM-SHA-256", "salt=")), starting.image().userConfigs());
+        Map.of("alice b", Map.of("SCRAM-SHA-256", "salt=")),
+        starting.metadataCache().image().userConfigs());
   }
 
   @Test
@@ -259,7 +267,7 @@ final class ClusterMemberTest extends MemberFixture {
     assertThrows(TimeoutException.class, () -> joined.get(1, TimeUnit.SECONDS));
     zookeeper.expire(session);
     joined.get(10, TimeUnit.SECONDS);
-    assertTrue(heir.isController());
+    assertTrue(heir.metadataCache().isController());
   }
 
   @Test
@@ -279,7 +287,7 @@ final class ClusterMemberTest extends MemberFixture {
     members.get(0).close(); // Its session is already closed; keep it from reconnecting.
     heir.join(new Host(), () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
     members.set(0, heir);
-    assertTrue(heir.isController());
+    assertTrue(heir.metadataCache().isController());
   }
 
   @Test
@@ -317,7 +325,7 @@ final class ClusterMemberTest extends MemberFixture {
 
   private static ProducerIdBlock nextBlock(ClusterMember member) throws Exception {
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
-    member.producerIdBlocks().reserve(block::complete);
+    member.controllerClient().producerIdBlocks().reserve(block::complete);
     return requireNonNull(block.get(10, TimeUnit.SECONDS));
   }
 }

@@ -34,10 +34,11 @@ final class DamagedZnodesTest extends MemberFixture {
         "/kafka-acl/Topic/t",
         "{\"version\":1,\"acls\":[{\"principal\":\"User:eve\",\"permissionType\":\"Deny\","
             + "\"host\":\"*\",\"operation\":\"Unheard\"}]}");
-    member.accessRules().follow().get(10, TimeUnit.SECONDS);
+    member.zkStores().accessRules().follow().get(10, TimeUnit.SECONDS);
     assertEquals(
         AclTable.Decision.DENIED,
         member
+            .zkStores()
             .accessRules()
             .table()
             .decide("User:eve", "10.0.0.1", Operation.READ, ResourceType.TOPIC, "t"));
@@ -69,16 +70,21 @@ final class DamagedZnodesTest extends MemberFixture {
     put("/brokers/topics/t/partitions/1", null);
     put("/brokers/topics/t/partitions/1/state", "{");
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member.topicAdmin().addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
+    member
+        .zkStores()
+        .topicAdmin()
+        .addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
 
     CompletableFuture<Object> relieved = new CompletableFuture<>();
-    member.askController(desk -> requireNonNull(desk).relieve(BROKER, relieved::complete));
+    member
+        .controllerClient()
+        .askController(desk -> requireNonNull(desk).relieve(BROKER, relieved::complete));
     assertEquals(List.of(), relieved.get(10, TimeUnit.SECONDS));
     assertEquals("{", read("/brokers/topics/t/partitions/1/state"));
 
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    member.topicAdmin().requestDeletion("t", deleted::complete);
+    member.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
     eventually("/brokers/topics/t", KeeperError.NO_NODE);
   }
@@ -93,11 +99,14 @@ final class DamagedZnodesTest extends MemberFixture {
     assertEquals(ErrorCode.NONE, create(member, "good", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "good", 0));
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member.topicAdmin().addPartitions("bad", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
+    member
+        .zkStores()
+        .topicAdmin()
+        .addPartitions("bad", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.UNKNOWN_SERVER_ERROR, grown.get(10, TimeUnit.SECONDS));
     CompletableFuture<@Nullable List<Map<String, BrokerZnode.Levels>>> features =
         new CompletableFuture<>();
-    member.featureAdmin().survey(features::complete);
+    member.zkStores().featureAdmin().survey(features::complete);
     assertTrue(requireNonNull(features.get(10, TimeUnit.SECONDS)).contains(Map.of()));
     delete("/controller");
     shows(member, now -> leads(now, "good", 0));
@@ -126,7 +135,7 @@ final class DamagedZnodesTest extends MemberFixture {
     ClusterMember member = joined("");
     put("/latest_producer_id_block", "nonsense");
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
-    member.producerIdBlocks().reserve(block::complete);
+    member.controllerClient().producerIdBlocks().reserve(block::complete);
     assertNull(block.get(10, TimeUnit.SECONDS));
   }
 
@@ -200,7 +209,7 @@ final class DamagedZnodesTest extends MemberFixture {
     for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10); !resigned; ) {
       assertTrue(System.nanoTime() < end, "the broker did not resign as controller");
       CompletableFuture<Boolean> answer = new CompletableFuture<>();
-      member.askController(desk -> answer.complete(desk == null));
+      member.controllerClient().askController(desk -> answer.complete(desk == null));
       resigned = answer.get(10, TimeUnit.SECONDS);
     }
   }

@@ -28,10 +28,10 @@ final class FeatureNodeTest extends MemberFixture {
     old.identify(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     old.join(host, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
     assertEquals("{\"features\":{},\"version\":1,\"status\":0}", read("/feature"));
-    assertEquals(-1, old.image().features().epoch());
+    assertEquals(-1, old.metadataCache().image().features().epoch());
     ClusterMember next = member(settings(""), null);
     next.identify(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    assertFalse(next.givesTopicIds());
+    assertFalse(next.zkStores().givesTopicIds());
   }
 
   @Test

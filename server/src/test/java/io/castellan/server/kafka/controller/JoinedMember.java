@@ -78,11 +78,15 @@ public final class JoinedMember implements AutoCloseable {
   /** Waits for a cluster image that satisfies the condition. */
   public ClusterImage shows(Predicate<ClusterImage> wanted) throws Exception {
     CompletableFuture<ClusterImage> shown = new CompletableFuture<>();
-    member.await(
-        wanted,
-        1000 * PATIENCE_S,
-        shown::complete,
-        () -> shown.completeExceptionally(new AssertionError(member.image().topics())));
+    member
+        .metadataCache()
+        .await(
+            wanted,
+            1000 * PATIENCE_S,
+            shown::complete,
+            () ->
+                shown.completeExceptionally(
+                    new AssertionError(member.metadataCache().image().topics())));
     return shown.get(2 * PATIENCE_S, TimeUnit.SECONDS);
   }
 

@@ -26,12 +26,12 @@ final class MemberFailuresTest extends MemberFixture {
     ClusterMember member = joined("");
     assertEquals(ErrorCode.NONE, create(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0));
-    long before = member.brokerEpoch();
+    long before = member.controllerClient().brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
     shows(
         member,
         now -> now.broker(BROKER) != null && requireNonNull(now.broker(BROKER)).epoch() != before);
-    assertNotEquals(before, member.brokerEpoch());
+    assertNotEquals(before, member.controllerClient().brokerEpoch());
     assertEquals("2", read("/controller_epoch"));
     assertEquals(ErrorCode.NONE, create(member, "u", new TreeMap<>(Map.of(0, List.of(3)))));
     shows(member, now -> leads(now, "t", 0) && leads(now, "u", 0));
@@ -86,8 +86,8 @@ final class MemberFailuresTest extends MemberFixture {
     ClusterMember member = joined("");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
     shows(member, now -> leads(now, "t", 0) && leads(now, "t", 2));
-    assertEquals(List.of(3), isr(member.image(), "t", 0));
-    assertEquals(List.of(), isr(member.image(), "t", 1));
+    assertEquals(List.of(3), isr(member.metadataCache().image(), "t", 0));
+    assertEquals(List.of(), isr(member.metadataCache().image(), "t", 1));
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       put("/brokers/ids/99", registration(silent));
       shows(member, now -> isr(now, "t", 1).equals(List.of(99)));
@@ -162,10 +162,11 @@ final class MemberFailuresTest extends MemberFixture {
     host.hold();
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
     member
+        .zkStores()
         .topicAdmin()
         .createTopic("t", new TreeMap<>(Map.of(0, List.of(3))), Map.of(), created::complete);
     host.next();
-    long before = member.brokerEpoch();
+    long before = member.controllerClient().brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
     // The re-elected controller resends the state, and both requests are pending.
     host.next();
@@ -188,8 +189,8 @@ final class MemberFailuresTest extends MemberFixture {
     }
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
     long session = owner("/brokers/ids/3");
-    long before = member.brokerEpoch();
-    member.topicAdmin().createTopic("t", replicas, Map.of(), created::complete);
+    long before = member.controllerClient().brokerEpoch();
+    member.zkStores().topicAdmin().createTopic("t", replicas, Map.of(), created::complete);
     zookeeper.expire(session);
     ErrorCode answer = created.get(10, TimeUnit.SECONDS);
     shows(

@@ -131,14 +131,17 @@ abstract class MemberFixture {
       ClusterMember member, String topic, SortedMap<Integer, List<Integer>> replicas)
       throws Exception {
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
-    member.topicAdmin().createTopic(topic, replicas, Map.of("a", "b"), created::complete);
+    member
+        .zkStores()
+        .topicAdmin()
+        .createTopic(topic, replicas, Map.of("a", "b"), created::complete);
     return created.get(10, TimeUnit.SECONDS);
   }
 
   /** Reads an entity's config from ZooKeeper. */
   static EntityAdmin.Stored stored(ClusterMember member, String entityPath) throws Exception {
     CompletableFuture<EntityAdmin.Stored> read = new CompletableFuture<>();
-    member.entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
+    member.zkStores().entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
     return read.get(10, TimeUnit.SECONDS);
   }
 
@@ -159,6 +162,7 @@ abstract class MemberFixture {
       throws Exception {
     CompletableFuture<String> done = new CompletableFuture<>();
     member
+        .zkStores()
         .entityAdmin()
         .replace(
             entityPath,
@@ -171,11 +175,15 @@ abstract class MemberFixture {
 
   static ClusterImage shows(ClusterMember member, Predicate<ClusterImage> wanted) throws Exception {
     CompletableFuture<ClusterImage> shown = new CompletableFuture<>();
-    member.await(
-        wanted,
-        10_000,
-        shown::complete,
-        () -> shown.completeExceptionally(new AssertionError(member.image().topics())));
+    member
+        .metadataCache()
+        .await(
+            wanted,
+            10_000,
+            shown::complete,
+            () ->
+                shown.completeExceptionally(
+                    new AssertionError(member.metadataCache().image().topics())));
     return shown.get(15, TimeUnit.SECONDS);
   }
 

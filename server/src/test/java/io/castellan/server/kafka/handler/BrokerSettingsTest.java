@@ -24,9 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests altering broker configs, including values that other tools have stored in ZooKeeper.
- */
+/** Tests altering broker configs, including values that other tools have stored in ZooKeeper. */
 final class BrokerSettingsTest {
   private final ClusterCalls calls = new ClusterCalls();
   private JoinedMember joined;
@@ -41,9 +39,7 @@ final class BrokerSettingsTest {
     calls.close();
   }
 
-  /**
-   * Tools up to Kafka 3.x read the whole config and send it back together with their change.
-   */
+  /** Tools up to Kafka 3.x read the whole config and send it back together with their change. */
   @Test
   void storedReadOnlyKeyCanBeKeptOrDeletedButNotChanged() throws Exception {
     store(Map.of("num.partitions", "16", "log.retention.ms", "never"));
@@ -92,9 +88,7 @@ final class BrokerSettingsTest {
     assertEquals(settings, stored());
   }
 
-  /**
-   * A client that may alter configs is not necessarily allowed to read the broker's files.
-   */
+  /** A client that may alter configs is not necessarily allowed to read the broker's files. */
   @Test
   void errorMessagesDoNotRevealFileContents(@TempDir Path files) throws Exception {
     Files.writeString(files.resolve("key"), "PRIVATE KEY, of this broker");
@@ -106,12 +100,15 @@ final class BrokerSettingsTest {
             "${dir:" + files + ":key}");
 
     assertEquals(
-        "42 Invalid config value for resource ConfigResource(type=BROKER, name=''): max.connections.per.ip.overrides: a value from a config provider, or another value, is invalid",
+        "42 Invalid config value for resource ConfigResource(type=BROKER, name=''):"
+            + " max.connections.per.ip.overrides: a value from a config provider, or another value,"
+            + " is invalid",
         replace(settings));
   }
 
   /**
-   * Returns a config whose value is a config provider reference, together with that provider's config.
+   * Returns a config whose value is a config provider reference, together with that provider's
+   * config.
    */
   private static Map<String, String> fetched(
       String provider, String type, String key, String reference) {
@@ -127,7 +124,7 @@ final class BrokerSettingsTest {
 
   private void store(Map<String, String> settings) throws Exception {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
-    EntityAdmin admin = joined.member().entityAdmin();
+    EntityAdmin admin = joined.member().zkStores().entityAdmin();
     String path = "brokers/" + BrokerLayers.DEFAULT_NAME;
     admin.read(
         path,
@@ -138,7 +135,7 @@ final class BrokerSettingsTest {
   }
 
   private Map<String, String> stored() {
-    return joined.member().image().brokerConfig(BrokerLayers.DEFAULT_NAME);
+    return joined.member().metadataCache().image().brokerConfig(BrokerLayers.DEFAULT_NAME);
   }
 
   private String replace(Map<String, String> settings) throws Exception {

@@ -151,7 +151,7 @@ final class ClusterApisTest {
             new CreateTopics.Request(List.of(topic("d", 1, 1), topic("d", 1, 1)), 5000, false));
     assertEquals(1, twice.topics().size());
     assertEquals(ErrorCode.INVALID_REQUEST.code(), twice.topics().get(0).errorCode());
-    assertNull(joined.member().image().topic("x"));
+    assertNull(joined.member().metadataCache().image().topic("x"));
   }
 
   @Test
@@ -159,7 +159,7 @@ final class ClusterApisTest {
     assertEquals(
         ErrorCode.NONE.code(), create(7, topic("v", 3, -1), true).topics().get(0).errorCode());
     assertEquals(1, create(7, topic("w", -1, -1), false).topics().get(0).numPartitions());
-    assertNull(joined.member().image().topic("v"));
+    assertNull(joined.member().metadataCache().image().topic("v"));
   }
 
   @Test
@@ -186,7 +186,7 @@ final class ClusterApisTest {
     var byId = delete(6, null, id).responses().get(0);
     assertEquals(ErrorCode.NONE.code(), byId.errorCode());
     assertEquals("u", byId.name());
-    assertTrue(joined.member().image().topics().isEmpty());
+    assertTrue(joined.member().metadataCache().image().topics().isEmpty());
     assertEquals(
         ErrorCode.NONE.code(), create(7, topic("t", 1, 1), false).topics().get(0).errorCode());
   }
@@ -229,7 +229,8 @@ final class ClusterApisTest {
         4,
         List.of(List.of()));
     added(ErrorCode.NONE, null, "t", 4, List.of(List.of(0)));
-    assertEquals(4, requireNonNull(joined.member().image().topic("t")).partitions().size());
+    assertEquals(
+        4, requireNonNull(joined.member().metadataCache().image().topic("t")).partitions().size());
   }
 
   @Test
@@ -273,9 +274,12 @@ final class ClusterApisTest {
             "producer",
             "segment.bytes",
             "104857600"),
-        joined.member().image().topicConfig("__consumer_offsets"));
+        joined.member().metadataCache().image().topicConfig("__consumer_offsets"));
     assertEquals(
-        3, requireNonNull(joined.member().image().topic("__consumer_offsets")).partitions().size());
+        3,
+        requireNonNull(joined.member().metadataCache().image().topic("__consumer_offsets"))
+            .partitions()
+            .size());
     assertEquals(
         ErrorCode.COORDINATOR_NOT_AVAILABLE.code(),
         coordinator(6, (byte) 1).coordinators().get(0).errorCode());
@@ -332,7 +336,8 @@ final class ClusterApisTest {
                             new AlterConfigs.Request.AlterableConfig("segment.bytes", "2048")))),
                 false));
     assertEquals(ErrorCode.NONE.code(), replaced.responses().get(0).errorCode());
-    assertEquals(Map.of("segment.bytes", "2048"), joined.member().image().topicConfig("t"));
+    assertEquals(
+        Map.of("segment.bytes", "2048"), joined.member().metadataCache().image().topicConfig("t"));
   }
 
   @Test
@@ -408,7 +413,7 @@ final class ClusterApisTest {
     assertEquals(all, response.results().get(2).configs(), "an empty key list means all keys");
     DescribeCluster.Response cluster =
         call(ApiKey.DESCRIBE_CLUSTER, 2, new DescribeCluster.Request(true, (byte) 1, false));
-    assertEquals(joined.member().image().clusterId(), cluster.clusterId());
+    assertEquals(joined.member().metadataCache().image().clusterId(), cluster.clusterId());
     assertEquals(0b1111110100000, cluster.clusterAuthorizedOperations());
     assertEquals("127.0.0.1", cluster.brokers().get(0).host());
     DescribeCluster.Response wrong =

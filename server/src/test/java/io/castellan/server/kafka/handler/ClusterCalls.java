@@ -15,15 +15,16 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.Answer;
+import io.castellan.server.kafka.ApiRoute;
 import io.castellan.server.kafka.ApiTable;
 import io.castellan.server.kafka.Authentication;
 import io.castellan.server.kafka.Authorizer;
 import io.castellan.server.kafka.CloseHooks;
 import io.castellan.server.kafka.ConnectionIdentity;
-import io.castellan.server.kafka.Handler;
 import io.castellan.server.kafka.ReadBurst;
 import io.castellan.server.kafka.Reception;
 import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.broker.KafkaApis;
 import io.castellan.server.kafka.controller.JoinedMember;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
@@ -67,7 +68,10 @@ final class ClusterCalls implements AutoCloseable {
   JoinedMember join(Path dir, Map<String, String> properties) throws Exception {
     JoinedMember member = new JoinedMember(dir, properties);
     joined = member;
-    ClusterApis.serve(table, member.member(), member.config(), listeners -> {});
+    KafkaApis apis = new KafkaApis(table, member.config(), member.member());
+    apis.serveMetadata();
+    apis.serveAdmin(listeners -> {});
+    apis.serveRequestsToController();
     return member;
   }
 
@@ -112,45 +116,47 @@ final class ClusterCalls implements AutoCloseable {
   }
 
   /** Fails if the response sets a field that its version lacks. */
-  static <R extends Record> void writable(Handler<?, R> handler, int version, R response) {
+  static <R extends Record> void writable(ApiRoute<?, R> route, int version, R response) {
     ByteBuf wire = Unpooled.buffer();
-    Codecs.interpreted().of(handler.responseType(), version).write(response, wire);
+    Codecs.interpreted().of(route.responseType(), version).write(response, wire);
   }
 
   // The handler registered for an API has that API's request and response types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request) throws Exception {
-    Handler<Q, R> handler = (Handler<Q, R>) requireNonNull(table.find(api)).handler();
+    ApiRoute<Q, R> route = (ApiRoute<Q, R>) requireNonNull(table.find(api)).route();
     RequestContext context = context(new RequestHeader(api, (short) version, 1, "test"));
     CompletableFuture<R> answered = new CompletableFuture<>();
-    handler.handle(
-        context,
-        request,
-        new Answer<>() {
-          @Override
-          public void send(R response) {
-            answeredBy = Thread.currentThread().getName();
-            writable(handler, version, response);
-            answered.complete(response);
-          }
+    route
+        .handler()
+        .handle(
+            context,
+            request,
+            new Answer<>() {
+              @Override
+              public void send(R response) {
+                answeredBy = Thread.currentThread().getName();
+                writable(route, version, response);
+                answered.complete(response);
+              }
 
-          @Override
-          public void sendAndClose(R response) {
-            send(response);
-          }
+              @Override
+              public void sendAndClose(R response) {
+                send(response);
+              }
 
-          @Override
-          public void none() {
-            answered.completeExceptionally(new AssertionError("the handler sent no response"));
-          }
+              @Override
+              public void none() {
+                answered.completeExceptionally(new AssertionError("the handler sent no response"));
+              }
 
-          @Override
-          public void close(String why) {
-            answered.completeExceptionally(new AssertionError(why));
-          }
-        });
+              @Override
+              public void close(String why) {
+                answered.completeExceptionally(new AssertionError(why));
+              }
+            });
     R response = answered.get(60, TimeUnit.SECONDS);
-    assertTrue(written(handler.responseType(), version, response) > 0);
+    assertTrue(written(route.responseType(), version, response) > 0);
     return response;
   }
 

@@ -26,11 +26,16 @@ final class ControllerOrdersTest {
     try (calls;
         JoinedMember joined = new JoinedMember(dir, Map.of())) {
       ControllerOrders orders =
-          new ControllerOrders(joined.member(), joined.host(), new PartitionTable());
-      calls.table.serve(new LeaderAndIsrHandler(orders));
-      calls.table.serve(new StopReplicaHandler(orders));
-      calls.table.serve(new UpdateMetadataHandler(orders));
-      long epoch = joined.member().brokerEpoch();
+          new ControllerOrders(
+              joined.member().metadataCache(),
+              joined.member().zkStores(),
+              joined.member().controllerClient(),
+              joined.host(),
+              new PartitionTable());
+      calls.table.serve(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(orders));
+      calls.table.serve(StopReplica.Request.class, new StopReplicaHandler(orders));
+      calls.table.serve(UpdateMetadata.Request.class, new UpdateMetadataHandler(orders));
+      long epoch = joined.member().controllerClient().brokerEpoch();
       // This broker was elected controller with epoch 1.
       assertAnswers(ErrorCode.STALE_CONTROLLER_EPOCH, 0, epoch);
       assertAnswers(ErrorCode.STALE_BROKER_EPOCH, 5, epoch - 1);

@@ -75,7 +75,8 @@ class SyncGroupHandlerTest {
     try (ClusterCalls calls = new ClusterCalls()) {
       lanes.start();
       runtime.onLeading(0, 1);
-      calls.table.serve(new SyncGroupHandler(new KeyedShards<>(runtime, () -> 1)));
+      calls.table.serve(
+          SyncGroup.Request.class, new SyncGroupHandler(new KeyedShards<>(runtime, () -> 1)));
       SyncGroup.Response answer =
           calls.call(
               ApiKey.SYNC_GROUP,

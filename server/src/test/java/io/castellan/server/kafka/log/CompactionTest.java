@@ -154,7 +154,7 @@ class CompactionTest {
       Cleanable range = Cleanable.of(test.log.view(), test.config, nowMs);
       try (Compaction compaction = Compaction.begin(test.log, test.config, range, bench, nowMs)) {
         assertEquals(3, openFiles.count());
-        Compaction.Cleaned cleaned = compaction.cleanNext(test.log.lastRecords());
+        CleanedSegment cleaned = compaction.cleanNext(test.log.lastRecords());
         assertTrue(test.log.replace(cleaned, nowMs));
         test.log.advanceLogStart(5, nowMs);
         test.deletions.run(Long.MAX_VALUE);
@@ -387,7 +387,7 @@ class CompactionTest {
       put(test, "b", "1");
       Cleanable range = Cleanable.of(test.log.view(), test.config, nowMs);
       try (Compaction compaction = Compaction.begin(test.log, test.config, range, bench, nowMs)) {
-        Compaction.Cleaned cleaned = compaction.cleanNext(test.log.lastRecords());
+        CleanedSegment cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
         test.log.roll(nowMs);
@@ -415,7 +415,7 @@ class CompactionTest {
       put(test, "b", "3");
       Cleanable range = Cleanable.of(test.log.view(), test.config, nowMs);
       try (Compaction compaction = Compaction.begin(test.log, test.config, range, bench, nowMs)) {
-        Compaction.Cleaned cleaned = compaction.cleanNext(test.log.lastRecords());
+        CleanedSegment cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.advanceLogStart(2, nowMs);
         assertFalse(test.log.replace(cleaned, nowMs));
         cleaned.discard();
@@ -445,7 +445,7 @@ class CompactionTest {
         try (Compaction compaction =
             Compaction.begin(
                 test.log, TestLog.config("segment.bytes", "1000000"), range, bench, nowMs)) {
-          Compaction.Cleaned cleaned = compaction.cleanNext(test.log.lastRecords());
+          CleanedSegment cleaned = compaction.cleanNext(test.log.lastRecords());
           assertEquals(8, renames(cleaned).size());
           renames(cleaned).subList(0, died).forEach(Runnable::run);
           cleaned.segment().release();
@@ -463,7 +463,7 @@ class CompactionTest {
   }
 
   /** Returns the file operations of a segment swap, in order. */
-  private static List<Runnable> renames(Compaction.Cleaned cleaned) {
+  private static List<Runnable> renames(CleanedSegment cleaned) {
     List<Runnable> renames = new ArrayList<>();
     renames.add(() -> cleaned.segment().renameTo(SegmentFiles.SWAP));
     for (Segment source : cleaned.sources()) {

@@ -124,7 +124,7 @@ final class CrashWorkload {
     }
   }
 
-  private void checkpoint(List<LogDirectory.Positions> positions) {
+  private void checkpoint(List<LogPositions> positions) {
     directory.writeCheckpoints(positions);
     directory.writeHighWatermarks(positions);
     directory.writeCleaned(positions);

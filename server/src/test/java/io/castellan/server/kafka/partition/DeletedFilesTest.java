@@ -102,8 +102,7 @@ class DeletedFilesTest {
   void replicaThatLostRecordsLeavesIsrAndTruncates() throws Exception {
     fill();
     try (RunningPartitions broker = start()) {
-      AtomicInteger reports = new AtomicInteger();
-      broker.partitions.onRoom(reports::incrementAndGet);
+      AtomicInteger reports = broker.roleRequests;
       broker.lead(ONE, 2, BOTH, BOTH);
       delete(root.resolve("one-0/00000000000000000002.log"));
       broker.find(ONE).onUnreadable();
@@ -253,7 +252,7 @@ class DeletedFilesTest {
     fill();
     try (LogLines lines = new LogLines();
         RunningPartitions broker = new RunningPartitions(List.of(root), Map.of())) {
-      for (StorageLane owner : broker.partitions.storageLanes()) {
+      for (StorageLane owner : broker.logManager.storageLanes()) {
         RunningPartitions.await(
             CompletableFuture.runAsync(
                 () -> owner.all().forEach(one -> Upkeep.applyRetention(one.partition())),

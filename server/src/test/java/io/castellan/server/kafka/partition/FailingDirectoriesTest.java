@@ -153,8 +153,7 @@ class FailingDirectoriesTest {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (RunningPartitions broker = new RunningPartitions(List.of(a), Map.of())) {
-      AtomicInteger reports = new AtomicInteger();
-      broker.partitions.onRoom(reports::incrementAndGet);
+      AtomicInteger reports = broker.roleRequests;
       disk.failWhen(FileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.lead(ONE, 1));
       disk.heal();
@@ -285,7 +284,8 @@ class FailingDirectoriesTest {
           FaultyDisk.NO_SPACE);
       try (Cleaner cleaner =
           new Cleaner(
-              broker.partitions,
+              broker.logManager,
+              broker.partitions.table(),
               upkeep,
               threads -> new LaneGroup("cleaner", threads, 100, Clock.SYSTEM, this::fail),
               directory -> {})) {
@@ -322,7 +322,7 @@ class FailingDirectoriesTest {
       new Upkeep(
               new Upkeep.Settings(never, never, never, 10, never, never, never),
               () -> never,
-              broker.partitions,
+              broker.logManager,
               lane,
               forces)
           .start();

@@ -114,7 +114,7 @@ class MovedUnderWayTest {
               lane,
               new CleanerBoard.Pick(partition, range),
               bench,
-              broker.partitions,
+              broker.logManager,
               outcome::complete);
       lane.execute(run::begin);
       assertEquals(CleanerRun.Outcome.GIVEN_UP, RunningPartitions.await(outcome));
@@ -148,7 +148,7 @@ class MovedUnderWayTest {
                   "the first segment's name implies the log start offset");
               PartitionLog future = move.future();
               assertNotNull(future);
-              broker.partitions.replaceLog(partition, future, directory);
+              broker.logManager.replaceLog(partition, future, directory);
               return base;
             });
     assertTrue(start > 0);

@@ -92,7 +92,7 @@ class PartitionsTest {
         ErrorCode.INCONSISTENT_TOPIC_ID, becomeLeader(ORDERS, new Uuid(9, 9), 2, List.of(BROKER)));
     assertEquals(ErrorCode.NONE, lead(ORDERS, 2, List.of(BROKER)));
     assertEquals(2, append(ORDERS, 1, "three").firstOffset());
-    assertEquals(1, partitions().directories().places().size());
+    assertEquals(1, partitions().logManager().directories().places().size());
   }
 
   @Test
@@ -261,14 +261,7 @@ class PartitionsTest {
         LogDirectories.open(List.of(dirs).stream().map(root::resolve).toList());
     LaneGroup lanes =
         new LaneGroup("storage", 2, 1000, Clock.SYSTEM, (lane, broken) -> laneFailure.set(broken));
-    Partitions partitions =
-        new Partitions(
-            new Partitions.Settings(
-                BROKER, 2, TopicLogs.DEFAULTS, (topic, own) -> TopicLogs.with(own)),
-            directories,
-            lanes,
-            Clock.SYSTEM);
-    partitions.start();
+    Partitions partitions = TestReplicas.open(BROKER, directories, lanes);
     running = partitions;
     opened = directories;
   }
@@ -283,7 +276,7 @@ class PartitionsTest {
 
   private void stopIfRunning() {
     if (running != null) {
-      running.close();
+      running.logManager().close();
       directories().close();
       running = null;
     }

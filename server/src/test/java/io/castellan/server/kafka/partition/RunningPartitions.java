@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -42,6 +43,8 @@ public final class RunningPartitions implements AutoCloseable {
 
   final LogDirectories directories;
   public final Partitions partitions;
+  final LogManager logManager;
+  final AtomicInteger roleRequests = new AtomicInteger();
   final LogMover mover;
   final Checkpoints checkpoints;
   final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
@@ -64,22 +67,22 @@ public final class RunningPartitions implements AutoCloseable {
     directories = LogDirectories.open(dirs);
     LaneGroup lanes =
         new LaneGroup("storage", 2, 1000, Clock.SYSTEM, (lane, broken) -> laneFailure.set(broken));
-    partitions =
-        new Partitions(
-            new Partitions.Settings(
-                BROKER, 2, TopicLogs.with(topicConfig), (topic, own) -> TopicLogs.with(own)),
-            directories,
-            lanes,
-            Clock.SYSTEM);
-    partitions.replicate(terms);
-    partitions.diskWork(diskWork);
-    partitions.start();
-    directories.onOffline(offline::add);
     moverLane = new Lane("mover", 1000, Clock.SYSTEM, (lane, broken) -> laneFailure.set(broken));
     moverLane.start();
-    checkpoints = new Checkpoints(partitions, moverLane);
-    partitions.checkpointBy(checkpoints);
-    mover = new LogMover(partitions, moverLane, moveBytesPerSecond::get);
+    logManager = new LogManager(directories, lanes, moverLane, diskWork);
+    checkpoints = logManager.checkpoints();
+    PartitionTable table = new PartitionTable();
+    mover = new LogMover(logManager, table, moverLane, moveBytesPerSecond::get);
+    partitions =
+        Partitions.open(
+            new Partitions.Settings(
+                BROKER, 2, TopicLogs.with(topicConfig), (topic, own) -> TopicLogs.with(own)),
+            logManager,
+            table,
+            terms,
+            mover,
+            roleRequests::incrementAndGet);
+    directories.onOffline(offline::add);
   }
 
   public ErrorCode lead(TopicPartition partition, int epoch) {
@@ -107,7 +110,7 @@ public final class RunningPartitions implements AutoCloseable {
 
   /** Returns the partition object. Must be called on its lane. */
   Partition hosted(TopicPartition partition) {
-    for (StorageLane owner : partitions.storageLanes()) {
+    for (StorageLane owner : logManager.storageLanes()) {
       if (owner.lane() == find(partition).lane()) {
         StorageLane.Hosted hosted = owner.get(partition);
         assertNotNull(hosted);
@@ -205,7 +208,7 @@ public final class RunningPartitions implements AutoCloseable {
    */
   void kill() {
     moverLane.close();
-    partitions.storageLanes().forEach(owner -> owner.lane().close());
+    logManager.storageLanes().forEach(owner -> owner.lane().close());
     directories.close();
   }
 
@@ -213,7 +216,7 @@ public final class RunningPartitions implements AutoCloseable {
   public void close() {
     mover.close();
     moverLane.close();
-    partitions.close();
+    logManager.close();
     directories.close();
     assertNull(laneFailure.get(), () -> "a lane failed: " + laneFailure.get());
   }

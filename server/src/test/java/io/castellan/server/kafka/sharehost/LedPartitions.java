@@ -7,13 +7,13 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.log.AppendOrigin;
-import io.castellan.server.kafka.log.TopicLogs;
 import io.castellan.server.kafka.partition.Append;
 import io.castellan.server.kafka.partition.LeaderAndIsr;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.Partitions;
+import io.castellan.server.kafka.partition.TestReplicas;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
 import io.netty.buffer.ByteBuf;
@@ -40,14 +40,7 @@ public final class LedPartitions implements AutoCloseable {
   public LedPartitions(Path dir) {
     this.dir = dir;
     this.directories = LogDirectories.open(List.of(dir));
-    this.partitions =
-        new Partitions(
-            new Partitions.Settings(
-                BROKER, 1, TopicLogs.DEFAULTS, (topic, own) -> TopicLogs.with(own)),
-            directories,
-            lanes("storage"),
-            Clock.SYSTEM);
-    partitions.start();
+    this.partitions = TestReplicas.open(BROKER, directories, lanes("storage"));
   }
 
   /** Returns a lane group with a single lane. */
@@ -57,7 +50,7 @@ public final class LedPartitions implements AutoCloseable {
 
   @Override
   public void close() {
-    partitions.close();
+    partitions.logManager().close();
     directories.close();
   }
 

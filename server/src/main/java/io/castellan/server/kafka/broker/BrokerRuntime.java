@@ -1,0 +1,85 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.lane.SharedQueue;
+import io.castellan.server.lifecycle.CloseStack;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+
+/**
+ * The lanes and other resources of one broker. {@link #close} stops the maintenance lane first, so
+ * that no periodic task touches a closed component, and then the rest in reverse order of creation.
+ */
+final class BrokerRuntime implements AutoCloseable {
+  /** The number of queued tasks at which a lane rejects new work. */
+  private static final int LANE_CAPACITY = 1 << 17;
+
+  private final Clock clock;
+  private final BiConsumer<Lane, Throwable> onFailure;
+  private final CloseStack resources = new CloseStack();
+  private final CloseStack maintenance = new CloseStack();
+  private final Lane maintenanceLane;
+
+  BrokerRuntime(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+    this.clock = clock;
+    this.onFailure = onFailure;
+    this.maintenanceLane =
+        maintenance.add(new Lane("log-maintenance", LANE_CAPACITY, clock, onFailure));
+    maintenanceLane.start();
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
+  /** Returns the lane for periodic tasks, which may block briefly on a disk or on DNS. */
+  Lane maintenanceLane() {
+    return maintenanceLane;
+  }
+
+  /** Registers a resource to close with the broker, and returns it. */
+  <T extends AutoCloseable> T add(T resource) {
+    return resources.add(resource);
+  }
+
+  /** Registers a resource whose {@code close} still needs the maintenance lane, and returns it. */
+  <T extends AutoCloseable> T addMaintenanceTask(T resource) {
+    return maintenance.add(resource);
+  }
+
+  Lane startLane(String name) {
+    Lane lane = createLane(name);
+    lane.start();
+    return add(lane);
+  }
+
+  LaneGroup startLanes(String name, int count) {
+    LaneGroup lanes = createLanes(name, count);
+    lanes.start();
+    return add(lanes);
+  }
+
+  /** Starts a pool of lanes that own no state and may block on disk I/O. */
+  Executor startBlockingPool(String name, int maxThreads) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    return new SharedQueue(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));
+  }
+
+  /** Returns a lane that the caller starts and closes. */
+  Lane createLane(String name) {
+    return new Lane(name, LANE_CAPACITY, clock, onFailure);
+  }
+
+  /** Returns lanes that the caller starts and closes. */
+  LaneGroup createLanes(String name, int count) {
+    return new LaneGroup(name, count, LANE_CAPACITY, clock, onFailure);
+  }
+
+  @Override
+  public void close() {
+    maintenance.close();
+    resources.close();
+  }
+}

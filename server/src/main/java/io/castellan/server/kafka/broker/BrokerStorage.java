@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.CleanerSettings;
+import io.castellan.server.config.LogSettings;
+import io.castellan.server.config.ProducerStateSettings;
+import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.log.CleanerBench;
+import io.castellan.server.kafka.log.LogConfig;
+import io.castellan.server.kafka.partition.Cleaner;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.LogMover;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.Partitions;
+import io.castellan.server.kafka.partition.Upkeep;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.PacedExecutor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The broker's storage layer: the logs and replicas, and the background work on them (retention,
+ * flushing, compaction and moves between log directories).
+ *
+ * @param cleaner null if compaction is disabled
+ */
+record BrokerStorage(
+    LogManager logManager, Partitions replicaManager, LogMover mover, @Nullable Cleaner cleaner) {
+  private static final Logger log = LoggerFactory.getLogger(BrokerStorage.class);
+
+  static final int MAX_STORAGE_LANES = 8;
+
+  /** Long enough to create a topic with a thousand partitions before deferred writes begin. */
+  private static final int DISK_WORK_DELAY_MS = 2_000;
+
+  PartitionTable partitions() {
+    return replicaManager.table();
+  }
+
+  LogDirectories directories() {
+    return logManager.directories();
+  }
+
+  /** Recovers the logs and starts the background work. */
+  static BrokerStorage start(
+      BrokerConfig config,
+      DynamicSettings settings,
+      LogDirectories directories,
+      ClusterMember lifecycle,
+      Replication replication,
+      BrokerRuntime runtime) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    LogManager logManager =
+        new LogManager(
+            directories,
+            runtime.createLanes("storage", Math.max(2, Math.min(MAX_STORAGE_LANES, cores / 2))),
+            runtime.maintenanceLane(),
+            new PacedExecutor(runtime.maintenanceLane(), DISK_WORK_DELAY_MS));
+    PartitionTable table = new PartitionTable();
+    Lane moverLane = runtime.createLane("log-mover");
+    LogMover mover = new LogMover(logManager, table, moverLane, replication::moveBytesPerSecond);
+    Partitions replicaManager =
+        Partitions.open(
+            replicaSettings(config, settings, lifecycle.metadataCache().brokerId()),
+            logManager,
+            table,
+            replication.terms(),
+            mover,
+            lifecycle.zkStores()::reportLogDirectory);
+    // Everything that writes to the logs is registered after them, and so is closed before them.
+    runtime.add(logManager);
+    runtime.add(replication);
+    runtime.add(moverLane).start();
+    settings.follow(replication::onSettings);
+    Upkeep maintenance =
+        new Upkeep(
+            upkeepSettings(config),
+            () -> ProducerStateSettings.of(settings.effective()).expirationMs(),
+            logManager,
+            runtime.maintenanceLane(),
+            runtime.startLanes("log-flush", config.logs().dirs().size()));
+    maintenance.start();
+    Cleaner cleaner = null;
+    if (config.cleaner().enabled() && config.cleaner().threads() != 0) {
+      cleaner = startCleaner(logManager, table, maintenance, settings, runtime);
+    } else {
+      log.warn(
+          "The log cleaner is disabled, so compacted topics will grow without limit. Check"
+              + " log.cleaner.enable and log.cleaner.threads");
+    }
+    runtime.add(mover);
+    return new BrokerStorage(logManager, replicaManager, mover, cleaner);
+  }
+
+  private static Partitions.Settings replicaSettings(
+      BrokerConfig config, DynamicSettings settings, int brokerId) {
+    LogConfigs logConfigs = new LogConfigs();
+    return new Partitions.Settings(
+        brokerId,
+        LogSettings.of(settings.effective()).recoveryThreadsPerDir(),
+        LogConfig.of(config.topicDefaults()),
+        (topic, stored) -> logConfigs.of(topic, stored, settings.effective()));
+  }
+
+  private static Cleaner startCleaner(
+      LogManager logManager,
+      PartitionTable table,
+      Upkeep maintenance,
+      DynamicSettings settings,
+      BrokerRuntime runtime) {
+    Cleaner cleaner =
+        runtime.add(
+            new Cleaner(
+                logManager,
+                table,
+                runtime.maintenanceLane(),
+                threads -> runtime.createLanes("log-cleaner", threads),
+                maintenance::onCleaned));
+    settings.follow(effective -> cleaner.update(cleanerSettings(CleanerSettings.of(effective))));
+    return cleaner;
+  }
+
+  private static Cleaner.Settings cleanerSettings(CleanerSettings settings) {
+    int threads = Math.max(1, settings.threads());
+    return new Cleaner.Settings(
+        threads,
+        settings.backoffMs(),
+        new CleanerBench.Share(
+            settings.dedupeBufferBytes() / threads,
+            settings.loadFactor(),
+            settings.ioBufferBytes() / threads / 2),
+        settings.bytesPerSecond());
+  }
+
+  private static Upkeep.Settings upkeepSettings(BrokerConfig config) {
+    return new Upkeep.Settings(
+        config.logs().initialTaskDelayMs(),
+        config.logs().retentionCheckMs(),
+        config.logs().flushSchedulerIntervalMs(),
+        config.logs().highWatermarkCheckpointMs(),
+        Math.min(config.logs().recoveryPointCheckpointMs(), config.logs().logStartCheckpointMs()),
+        config.producers().expirationCheckMs(),
+        Math.max(1, config.replication().lagTimeMs() / 2));
+  }
+}

@@ -1,0 +1,101 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.shard.Shard;
+import io.castellan.server.kafka.shard.ShardCheckpoints;
+import io.castellan.server.kafka.shard.ShardLog;
+import io.castellan.server.kafka.shard.ShardRuntime;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the shards of the group, transaction and share coordinators. Each coordinator keeps its
+ * state in an internal topic, with one shard per partition, and all of them share the same lanes.
+ */
+final class CoordinatorHost implements AutoCloseable {
+  private static final int MAX_SHARD_LANES = 4;
+
+  private final MetadataCache metadataCache;
+  private final PartitionTable partitions;
+  private final Path checkpointDirectory;
+  private final LaneGroup lanes;
+  private final Executor loader;
+
+  /** Writes checkpoints and shortens logs. Separate from the loader, which clients wait for. */
+  private final Lane maintenanceLane;
+
+  private final List<ShardCheckpoints> openCheckpoints = new ArrayList<>();
+
+  CoordinatorHost(BrokerRuntime runtime, MetadataCache metadataCache, BrokerStorage storage) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    this.metadataCache = metadataCache;
+    this.partitions = storage.partitions();
+    this.checkpointDirectory = storage.directories().online().get(0).path();
+    this.lanes = runtime.startLanes("shard", Math.max(1, Math.min(MAX_SHARD_LANES, cores / 4)));
+    this.loader = runtime.startBlockingPool("shard-loader", MAX_SHARD_LANES);
+    this.maintenanceLane = runtime.startLane("shard-maintenance");
+  }
+
+  MetadataCache metadataCache() {
+    return metadataCache;
+  }
+
+  PartitionTable partitions() {
+    return partitions;
+  }
+
+  /** Returns a shard lane for work that belongs to no shard. */
+  Lane anyLane() {
+    return lanes.of(0);
+  }
+
+  Lane maintenanceLane() {
+    return maintenanceLane;
+  }
+
+  /**
+   * Creates the runtime of one coordinator.
+   *
+   * @param checkpointFile the name of the file that speeds up loading, or null to keep none; it
+   *     holds derived state and may be deleted
+   */
+  <S extends Shard> ShardRuntime<S> createRuntime(
+      String topic,
+      Supplier<S> shardFactory,
+      ShardLog log,
+      @Nullable String checkpointFile,
+      Compression compression) {
+    ShardCheckpoints checkpoints;
+    if (checkpointFile == null) {
+      checkpoints = ShardCheckpoints.none(topic, log);
+    } else {
+      checkpoints =
+          new ShardCheckpoints(
+              topic, checkpointDirectory.resolve(checkpointFile), log, maintenanceLane);
+      openCheckpoints.add(checkpoints);
+    }
+    return new ShardRuntime<>(topic, lanes, loader, shardFactory, log, checkpoints, compression);
+  }
+
+  /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */
+  int partitionCount(String topic) {
+    TopicImage image = metadataCache.image().topic(topic);
+    return image == null ? 0 : image.partitions().size();
+  }
+
+  /** Aborts long checkpoint reads. The maintenance lane closes the files as its last task. */
+  @Override
+  public void close() {
+    openCheckpoints.forEach(ShardCheckpoints::stop);
+    openCheckpoints.forEach(checkpoints -> maintenanceLane.execute(checkpoints::close));
+  }
+}

@@ -1,0 +1,503 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
+import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
+import io.castellan.kafka.protocol.message.AllocateProducerIds;
+import io.castellan.kafka.protocol.message.AlterClientQuotas;
+import io.castellan.kafka.protocol.message.AlterConfigs;
+import io.castellan.kafka.protocol.message.AlterPartition;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
+import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
+import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
+import io.castellan.kafka.protocol.message.ControlledShutdown;
+import io.castellan.kafka.protocol.message.CreateAcls;
+import io.castellan.kafka.protocol.message.CreateDelegationToken;
+import io.castellan.kafka.protocol.message.CreatePartitions;
+import io.castellan.kafka.protocol.message.CreateTopics;
+import io.castellan.kafka.protocol.message.DeleteAcls;
+import io.castellan.kafka.protocol.message.DeleteGroups;
+import io.castellan.kafka.protocol.message.DeleteRecords;
+import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
+import io.castellan.kafka.protocol.message.DeleteShareGroupState;
+import io.castellan.kafka.protocol.message.DeleteTopics;
+import io.castellan.kafka.protocol.message.DescribeAcls;
+import io.castellan.kafka.protocol.message.DescribeClientQuotas;
+import io.castellan.kafka.protocol.message.DescribeCluster;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.DescribeDelegationToken;
+import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.DescribeProducers;
+import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
+import io.castellan.kafka.protocol.message.DescribeTopicPartitions;
+import io.castellan.kafka.protocol.message.DescribeTransactions;
+import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
+import io.castellan.kafka.protocol.message.ElectLeaders;
+import io.castellan.kafka.protocol.message.EndTxn;
+import io.castellan.kafka.protocol.message.ExpireDelegationToken;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.FindCoordinator;
+import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
+import io.castellan.kafka.protocol.message.Heartbeat;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.kafka.protocol.message.InitProducerId;
+import io.castellan.kafka.protocol.message.InitializeShareGroupState;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.LeaderAndIsr;
+import io.castellan.kafka.protocol.message.LeaveGroup;
+import io.castellan.kafka.protocol.message.ListConfigResources;
+import io.castellan.kafka.protocol.message.ListGroups;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.message.ListPartitionReassignments;
+import io.castellan.kafka.protocol.message.ListTransactions;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.kafka.protocol.message.OffsetDelete;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.message.PushTelemetry;
+import io.castellan.kafka.protocol.message.ReadShareGroupState;
+import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
+import io.castellan.kafka.protocol.message.RenewDelegationToken;
+import io.castellan.kafka.protocol.message.SaslAuthenticate;
+import io.castellan.kafka.protocol.message.SaslHandshake;
+import io.castellan.kafka.protocol.message.ShareAcknowledge;
+import io.castellan.kafka.protocol.message.ShareFetch;
+import io.castellan.kafka.protocol.message.ShareGroupDescribe;
+import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
+import io.castellan.kafka.protocol.message.StopReplica;
+import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
+import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.kafka.protocol.message.TxnOffsetCommit;
+import io.castellan.kafka.protocol.message.UpdateFeatures;
+import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.kafka.protocol.message.WriteShareGroupState;
+import io.castellan.kafka.protocol.message.WriteTxnMarkers;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.ApiTable;
+import io.castellan.server.kafka.RequestLimits;
+import io.castellan.server.kafka.admin.AutoCreation;
+import io.castellan.server.kafka.admin.InternalTopics;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.controller.AclStore;
+import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.ControllerClient;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.fetch.FetchSessions;
+import io.castellan.server.kafka.fetcher.ReplicationThrottle;
+import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.handler.AddOffsetsToTxnHandler;
+import io.castellan.server.kafka.handler.AddPartitionsToTxnHandler;
+import io.castellan.server.kafka.handler.AllocateProducerIdsHandler;
+import io.castellan.server.kafka.handler.AlterClientQuotasHandler;
+import io.castellan.server.kafka.handler.AlterConfigsHandler;
+import io.castellan.server.kafka.handler.AlterPartitionHandler;
+import io.castellan.server.kafka.handler.AlterPartitionReassignmentsHandler;
+import io.castellan.server.kafka.handler.AlterReplicaLogDirsHandler;
+import io.castellan.server.kafka.handler.AlterShareGroupOffsetsHandler;
+import io.castellan.server.kafka.handler.AlterUserScramCredentialsHandler;
+import io.castellan.server.kafka.handler.ApiVersionsHandler;
+import io.castellan.server.kafka.handler.BulkWork;
+import io.castellan.server.kafka.handler.ClientAppends;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.ConsumerGroupDescribeHandler;
+import io.castellan.server.kafka.handler.ConsumerGroupHeartbeatHandler;
+import io.castellan.server.kafka.handler.ControlledShutdownHandler;
+import io.castellan.server.kafka.handler.ControllerOrders;
+import io.castellan.server.kafka.handler.CreateAclsHandler;
+import io.castellan.server.kafka.handler.CreateDelegationTokenHandler;
+import io.castellan.server.kafka.handler.CreatePartitionsHandler;
+import io.castellan.server.kafka.handler.CreateTopicsHandler;
+import io.castellan.server.kafka.handler.DeleteAclsHandler;
+import io.castellan.server.kafka.handler.DeleteGroupsHandler;
+import io.castellan.server.kafka.handler.DeleteRecordsHandler;
+import io.castellan.server.kafka.handler.DeleteShareGroupOffsetsHandler;
+import io.castellan.server.kafka.handler.DeleteShareGroupStateHandler;
+import io.castellan.server.kafka.handler.DeleteTopicsHandler;
+import io.castellan.server.kafka.handler.DescribeAclsHandler;
+import io.castellan.server.kafka.handler.DescribeClientQuotasHandler;
+import io.castellan.server.kafka.handler.DescribeClusterHandler;
+import io.castellan.server.kafka.handler.DescribeConfigsHandler;
+import io.castellan.server.kafka.handler.DescribeDelegationTokenHandler;
+import io.castellan.server.kafka.handler.DescribeGroupsHandler;
+import io.castellan.server.kafka.handler.DescribeLogDirsHandler;
+import io.castellan.server.kafka.handler.DescribeProducersHandler;
+import io.castellan.server.kafka.handler.DescribeShareGroupOffsetsHandler;
+import io.castellan.server.kafka.handler.DescribeTopicPartitionsHandler;
+import io.castellan.server.kafka.handler.DescribeTransactionsHandler;
+import io.castellan.server.kafka.handler.DescribeUserScramCredentialsHandler;
+import io.castellan.server.kafka.handler.ElectLeadersHandler;
+import io.castellan.server.kafka.handler.EndTxnHandler;
+import io.castellan.server.kafka.handler.ExpireDelegationTokenHandler;
+import io.castellan.server.kafka.handler.FetchHandler;
+import io.castellan.server.kafka.handler.FindCoordinatorHandler;
+import io.castellan.server.kafka.handler.GetTelemetrySubscriptionsHandler;
+import io.castellan.server.kafka.handler.HeartbeatHandler;
+import io.castellan.server.kafka.handler.IncrementalAlterConfigsHandler;
+import io.castellan.server.kafka.handler.InitProducerIdHandler;
+import io.castellan.server.kafka.handler.InitializeShareGroupStateHandler;
+import io.castellan.server.kafka.handler.JoinGroupHandler;
+import io.castellan.server.kafka.handler.LeaderAndIsrHandler;
+import io.castellan.server.kafka.handler.LeaveGroupHandler;
+import io.castellan.server.kafka.handler.ListConfigResourcesHandler;
+import io.castellan.server.kafka.handler.ListGroupsHandler;
+import io.castellan.server.kafka.handler.ListOffsetsHandler;
+import io.castellan.server.kafka.handler.ListPartitionReassignmentsHandler;
+import io.castellan.server.kafka.handler.ListTransactionsHandler;
+import io.castellan.server.kafka.handler.ListenerTrial;
+import io.castellan.server.kafka.handler.MetadataHandler;
+import io.castellan.server.kafka.handler.OffsetCommitHandler;
+import io.castellan.server.kafka.handler.OffsetDeleteHandler;
+import io.castellan.server.kafka.handler.OffsetFetchHandler;
+import io.castellan.server.kafka.handler.OffsetForLeaderEpochHandler;
+import io.castellan.server.kafka.handler.ProduceHandler;
+import io.castellan.server.kafka.handler.PushTelemetryHandler;
+import io.castellan.server.kafka.handler.ReadShareGroupStateHandler;
+import io.castellan.server.kafka.handler.ReadShareGroupStateSummaryHandler;
+import io.castellan.server.kafka.handler.RenewDelegationTokenHandler;
+import io.castellan.server.kafka.handler.SaslAuthenticateHandler;
+import io.castellan.server.kafka.handler.SaslHandshakeHandler;
+import io.castellan.server.kafka.handler.ShareAcknowledgeHandler;
+import io.castellan.server.kafka.handler.ShareFetchHandler;
+import io.castellan.server.kafka.handler.ShareGroupDescribeHandler;
+import io.castellan.server.kafka.handler.ShareGroupHeartbeatHandler;
+import io.castellan.server.kafka.handler.StopReplicaHandler;
+import io.castellan.server.kafka.handler.StreamsGroupDescribeHandler;
+import io.castellan.server.kafka.handler.StreamsGroupHeartbeatHandler;
+import io.castellan.server.kafka.handler.StreamsGroupTopologyDescriptionUpdateHandler;
+import io.castellan.server.kafka.handler.SyncGroupHandler;
+import io.castellan.server.kafka.handler.TokenDesk;
+import io.castellan.server.kafka.handler.Traffic;
+import io.castellan.server.kafka.handler.TxnOffsetCommitHandler;
+import io.castellan.server.kafka.handler.UpdateFeaturesHandler;
+import io.castellan.server.kafka.handler.UpdateMetadataHandler;
+import io.castellan.server.kafka.handler.WriteShareGroupStateHandler;
+import io.castellan.server.kafka.handler.WriteTxnMarkersHandler;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.share.state.ShareStateShard;
+import io.castellan.server.kafka.sharehost.ShareSessions;
+import io.castellan.server.kafka.telemetry.Telemetry;
+import io.castellan.server.kafka.txn.ProducerIds;
+import io.castellan.server.kafka.txn.TxnShard;
+import io.castellan.server.lane.Clock;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The table of all Kafka APIs that the broker serves, each with its request record and its handler.
+ * An API that is not listed here is not advertised in ApiVersions.
+ */
+public final class KafkaApis {
+  private static final Logger log = LoggerFactory.getLogger(KafkaApis.class);
+
+  /** The last Produce version that identifies topics by name, not by id (KIP-516). */
+  private static final int LAST_PRODUCE_BY_NAME = 12;
+
+  private final ApiTable table;
+  private final BrokerConfig config;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final ControllerClient controllerClient;
+  private final Supplier<ClusterImage> image;
+  private final ClusterLookup cluster;
+
+  /** Creates the registrar for a broker that knows its id. */
+  public KafkaApis(ApiTable table, BrokerConfig config, ClusterMember lifecycle) {
+    this.table = table;
+    this.config = config;
+    this.metadataCache = lifecycle.metadataCache();
+    this.zkStores = lifecycle.zkStores();
+    this.controllerClient = lifecycle.controllerClient();
+    this.image = metadataCache::image;
+    this.cluster =
+        new ImageLookup(image, config.identity().rack(), config.replication().readsNearby());
+    // Reading the limits now makes an invalid property fail the start instead of a request.
+    RequestLimits unused = RequestLimits.get();
+  }
+
+  /** Serves the APIs that clients use to discover the cluster. */
+  public void serveMetadata() {
+    AutoCreation autoCreation = new AutoCreation(metadataCache, zkStores, config);
+    table.serve(
+        ApiVersions.Request.class,
+        new ApiVersionsHandler(
+            table,
+            metadataCache.brokerId(),
+            image.get().clusterId(),
+            () -> image.get().features()));
+    table.serve(
+        Metadata.Request.class,
+        new MetadataHandler(image, autoCreation, config.topicCreation().autoCreate()));
+    table.serve(DescribeCluster.Request.class, new DescribeClusterHandler(image));
+    table.serve(
+        DescribeTopicPartitions.Request.class,
+        new DescribeTopicPartitionsHandler(image, config.clients().describedPartitions()));
+    table.serve(FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
+  }
+
+  /**
+   * Serves Produce. Producers from 4.1 on assume that topics have ids if the broker offers a
+   * version above {@link #LAST_PRODUCE_BY_NAME}, and send the zero id for a topic that has none. So
+   * those versions are not offered in a cluster without topic ids, and are withdrawn if a zero id
+   * arrives later, as it does once a broker older than 2.8 has joined.
+   */
+  void serveProduce(PartitionTable partitions, ClientAppends appends, Traffic traffic) {
+    table.serve(
+        Produce.Request.class,
+        new ProduceHandler(partitions, cluster, appends, traffic, this::withholdTopicIds),
+        zkStores.givesTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
+  }
+
+  private void withholdTopicIds() {
+    if (table.withholdAbove(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
+      log.warn(
+          "A producer sent a Produce request without a topic ID, because brokers older than Kafka"
+              + " 2.8 provide none. Limiting Produce to version {} from now on",
+          LAST_PRODUCE_BY_NAME);
+    }
+  }
+
+  /**
+   * Serves the APIs that read or manage logs; {@code reads} runs reads that may block on a disk.
+   */
+  void serveLogs(
+      BrokerStorage storage,
+      ReplicationThrottle leaderThrottle,
+      Executor reads,
+      Traffic traffic,
+      Clock clock) {
+    PartitionTable partitions = storage.partitions();
+    FetchSessions sessions =
+        new FetchSessions(config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
+    table.serve(
+        Fetch.Request.class,
+        new FetchHandler(
+            partitions, cluster, sessions, reads, config.fetch(), traffic, leaderThrottle));
+    table.serve(
+        ListOffsets.Request.class, new ListOffsetsHandler(partitions, cluster, reads, clock));
+    table.serve(
+        OffsetForLeaderEpoch.Request.class, new OffsetForLeaderEpochHandler(partitions, cluster));
+    table.serve(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions, cluster));
+    table.serve(DescribeProducers.Request.class, new DescribeProducersHandler(partitions, cluster));
+    table.serve(
+        DescribeLogDirs.Request.class,
+        new DescribeLogDirsHandler(partitions, storage.directories(), storage.mover(), reads));
+    table.serve(
+        AlterReplicaLogDirs.Request.class,
+        new AlterReplicaLogDirsHandler(storage.mover(), cluster));
+  }
+
+  /** Serves the APIs of classic, consumer (KIP-848) and streams (KIP-1071) groups. */
+  void serveGroups(KeyedShards<GroupShard> groups, Clock clock) {
+    table.serve(JoinGroup.Request.class, new JoinGroupHandler(groups));
+    table.serve(SyncGroup.Request.class, new SyncGroupHandler(groups));
+    table.serve(Heartbeat.Request.class, new HeartbeatHandler(groups));
+    table.serve(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
+    table.serve(ListGroups.Request.class, new ListGroupsHandler(groups));
+    table.serve(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
+    table.serve(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
+    ZooKeeperOffsets zkOffsets = zkStores.offsets();
+    table.serve(
+        OffsetCommit.Request.class,
+        new OffsetCommitHandler(
+            groups, image, clock, zkOffsets, config.offsets().metadataMaxBytes()));
+    table.serve(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
+    table.serve(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
+    if (config.consumerGroups().served()) {
+      table.serve(
+          ConsumerGroupHeartbeat.Request.class,
+          new ConsumerGroupHeartbeatHandler(groups, () -> UUID.randomUUID().toString()));
+      table.serve(
+          ConsumerGroupDescribe.Request.class, new ConsumerGroupDescribeHandler(groups, image));
+    }
+    if (config.streamsGroups().served()) {
+      InternalTopics internalTopics = new InternalTopics(metadataCache, zkStores, config, clock);
+      table.serve(
+          StreamsGroupHeartbeat.Request.class,
+          new StreamsGroupHeartbeatHandler(groups, internalTopics));
+      table.serve(StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
+      table.serve(
+          StreamsGroupTopologyDescriptionUpdate.Request.class,
+          new StreamsGroupTopologyDescriptionUpdateHandler());
+    }
+  }
+
+  /** Serves the APIs of share groups (KIP-932), and those between brokers for their state. */
+  void serveShareGroups(Coordinators coordinators, PartitionTable partitions, Traffic traffic) {
+    Shares shares = coordinators.shares();
+    if (config.shareGroups().served()) {
+      KeyedShards<GroupShard> groups = coordinators.groups().shards();
+      ShareSessions sessions = new ShareSessions(config.shareGroups().maxSessions());
+      table.serve(
+          ShareFetch.Request.class,
+          new ShareFetchHandler(
+              partitions,
+              cluster,
+              shares.sharePartitions(),
+              sessions,
+              config.fetch().maxBytes(),
+              traffic));
+      table.serve(
+          ShareAcknowledge.Request.class,
+          new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));
+      table.serve(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
+      table.serve(ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
+      table.serve(
+          DescribeShareGroupOffsets.Request.class,
+          new DescribeShareGroupOffsetsHandler(groups, image, shares.store(), shares.logEnds()));
+      table.serve(
+          AlterShareGroupOffsets.Request.class,
+          new AlterShareGroupOffsetsHandler(groups, image, shares.store()));
+      table.serve(
+          DeleteShareGroupOffsets.Request.class,
+          new DeleteShareGroupOffsetsHandler(groups, image, shares.store()));
+    }
+    KeyedShards<ShareStateShard> shards = shares.shards();
+    table.serve(
+        InitializeShareGroupState.Request.class, new InitializeShareGroupStateHandler(shards));
+    table.serve(ReadShareGroupState.Request.class, new ReadShareGroupStateHandler(shards));
+    table.serve(WriteShareGroupState.Request.class, new WriteShareGroupStateHandler(shards));
+    table.serve(DeleteShareGroupState.Request.class, new DeleteShareGroupStateHandler(shards));
+    table.serve(
+        ReadShareGroupStateSummary.Request.class, new ReadShareGroupStateSummaryHandler(shards));
+  }
+
+  /**
+   * Serves the APIs of idempotent and transactional producers.
+   *
+   * @param verifiesPartitions the current {@code transaction.partition.verification.enable}
+   */
+  void serveTransactions(
+      Coordinators coordinators,
+      PartitionTable partitions,
+      BooleanSupplier verifiesPartitions,
+      Clock clock) {
+    KeyedShards<TxnShard> shards = coordinators.transactions().shards();
+    ProducerIds producerIds = coordinators.producerIds();
+    table.serve(
+        InitProducerId.Request.class,
+        new InitProducerIdHandler(producerIds, shards, config.transactions().maxTimeoutMs()));
+    table.serve(AddPartitionsToTxn.Request.class, new AddPartitionsToTxnHandler(shards, image));
+    table.serve(
+        AddOffsetsToTxn.Request.class,
+        new AddOffsetsToTxnHandler(shards, () -> offsetsPartitionCount(coordinators)));
+    table.serve(
+        TxnOffsetCommit.Request.class,
+        new TxnOffsetCommitHandler(
+            coordinators.groups().shards(),
+            image,
+            clock,
+            coordinators.txnMembership(),
+            verifiesPartitions));
+    table.serve(EndTxn.Request.class, new EndTxnHandler(producerIds, shards));
+    table.serve(
+        WriteTxnMarkers.Request.class,
+        new WriteTxnMarkersHandler(partitions, cluster, coordinators.markers()));
+    table.serve(ListTransactions.Request.class, new ListTransactionsHandler(shards));
+    table.serve(DescribeTransactions.Request.class, new DescribeTransactionsHandler(shards));
+  }
+
+  private int offsetsPartitionCount(Coordinators coordinators) {
+    int count = coordinators.partitionCount(OffsetsTopic.NAME);
+    return count == 0 ? config.offsets().partitionCount() : count;
+  }
+
+  /** Serves the APIs that manage topics, partitions, configs and features. */
+  public void serveAdmin(ListenerTrial listenerValidator) {
+    table.serve(
+        CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, zkStores, config));
+    table.serve(
+        DeleteTopics.Request.class,
+        new DeleteTopicsHandler(metadataCache, zkStores, config.topicCreation().deletable()));
+    table.serve(
+        CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, zkStores));
+    table.serve(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
+    table.serve(
+        AlterPartitionReassignments.Request.class,
+        new AlterPartitionReassignmentsHandler(controllerClient));
+    table.serve(
+        ListPartitionReassignments.Request.class,
+        new ListPartitionReassignmentsHandler(controllerClient));
+    table.serve(DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
+    table.serve(
+        AlterConfigs.Request.class,
+        new AlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
+    table.serve(
+        IncrementalAlterConfigs.Request.class,
+        new IncrementalAlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
+    table.serve(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
+    table.serve(UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
+  }
+
+  /** Serves the APIs for authentication, ACLs, quotas and delegation tokens. */
+  void serveSecurity(AclStore acls, Tokens tokens) {
+    table.serve(SaslHandshake.Request.class, new SaslHandshakeHandler());
+    table.serve(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
+    table.serve(
+        DescribeUserScramCredentials.Request.class, new DescribeUserScramCredentialsHandler(image));
+    table.serve(
+        AlterUserScramCredentials.Request.class,
+        new AlterUserScramCredentialsHandler(metadataCache, zkStores));
+    table.serve(DescribeAcls.Request.class, new DescribeAclsHandler(acls::table));
+    table.serve(CreateAcls.Request.class, new CreateAclsHandler(acls));
+    table.serve(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
+    table.serve(
+        DescribeClientQuotas.Request.class,
+        new DescribeClientQuotasHandler(() -> Quotas.rules(image.get())));
+    table.serve(
+        AlterClientQuotas.Request.class, new AlterClientQuotasHandler(metadataCache, zkStores));
+    TokenDesk tokenOperations = tokens.operations(metadataCache, zkStores);
+    table.serve(
+        CreateDelegationToken.Request.class, new CreateDelegationTokenHandler(tokenOperations));
+    table.serve(
+        RenewDelegationToken.Request.class, new RenewDelegationTokenHandler(tokenOperations));
+    table.serve(
+        ExpireDelegationToken.Request.class, new ExpireDelegationTokenHandler(tokenOperations));
+    table.serve(
+        DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
+  }
+
+  /** Serves the requests that brokers send to the controller. */
+  public void serveRequestsToController() {
+    table.serve(
+        AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
+    table.serve(ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
+    table.serve(
+        AllocateProducerIds.Request.class,
+        new AllocateProducerIdsHandler(zkStores, controllerClient));
+  }
+
+  /** Serves the requests that the controller sends to brokers. */
+  void serveRequestsFromController(ControllerOrders controllerRequests) {
+    table.serve(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
+    table.serve(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
+    table.serve(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
+  }
+
+  /** Serves the client metrics APIs (KIP-714), unless {@code telemetry} is null. */
+  void serveTelemetry(@Nullable Telemetry telemetry) {
+    if (telemetry != null) {
+      table.serve(
+          GetTelemetrySubscriptions.Request.class, new GetTelemetrySubscriptionsHandler(telemetry));
+      table.serve(
+          PushTelemetry.Request.class, new PushTelemetryHandler(telemetry, BulkWork.executor()));
+    }
+  }
+}
